@@ -2,6 +2,7 @@
 
 import logging
 from collections import Counter
+from collections.abc import Container
 from typing import Any
 
 from moto.autoscaling.models import ASG_NAME_TAG, FakeAutoScalingGroup, InstanceState
@@ -14,10 +15,10 @@ from .patch import replace
 log = logging.getLogger(__name__)
 
 
-def launch(group: FakeAutoScalingGroup) -> None:
+def launch(group: FakeAutoScalingGroup, leaving: Container[str] = ()) -> None:
     assert group.ec2_launch_template and group.vpc_zone_identifier, "a group needs a launch template and subnets"
     version = group.ec2_launch_template.get_version(group.launch_template_version)
-    load = Counter(member.availability_zone for member in group.instance_states)
+    load = Counter(member.availability_zone for member in group.instance_states if member.instance_id not in leaving)
     subnet = min(
         map(ec2.get_subnet, group.vpc_zone_identifier.split(",")),
         key=lambda subnet: (subnet.availability_zone in failed_zones, load[subnet.availability_zone]),

@@ -4,6 +4,7 @@ from typing import Any
 
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.ec2.models.security_groups import SecurityGroupRule
+from moto.ec2.responses.launch_templates import LaunchTemplates
 from moto.elbv2.exceptions import TargetGroupNotFoundError
 from moto.elbv2.models import ELBv2Backend
 
@@ -34,7 +35,13 @@ def set_subnets(original: Method, self: Any, zones: list[str], subnets: str | No
     original(self, zones, subnets and subnets.replace(" ", ""), **more)
 
 
+def read_number(original: Method, self: Any, name: str, *args: Any) -> Any:
+    """A range of launch template versions may end at $Latest."""
+    return None if name == "MaxVersion" and self._get_param(name) == "$Latest" else original(self, name, *args)
+
+
 def install() -> None:
     around(SecurityGroupRule, "__init__")(create_rule)
     around(ELBv2Backend, "describe_target_groups")(describe_target_groups)
     around(FakeAutoScalingGroup, "_set_azs_and_vpcs")(set_subnets)
+    around(LaunchTemplates, "_get_int_param")(read_number)

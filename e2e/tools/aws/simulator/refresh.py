@@ -40,7 +40,7 @@ def advance(group: FakeAutoScalingGroup, warmup: timedelta) -> None:
     if not old:
         refresh.status = "Successful"
     elif refresh.launch_first and missing(group) == 0:
-        launch(group)
+        launch(group, leaving=old[:1])
     else:
         terminate(old[:1])
 
