@@ -15,6 +15,11 @@ use crate::{Command, File, Jinja, NodeSetup, Problem, Rendering, jinja, posix};
 /// users may contain instance data.
 pub(crate) const HEADER: &str = "## template: jinja\n#cloud-config\n";
 
+/// A template indents its values to the column of its block. The KubeVirt provider writes the document again before it
+/// is rendered, with the blocks of files and commands in these columns.
+const FILE_COLUMN: usize = 8;
+const COMMAND_COLUMN: usize = 6;
+
 /// Why a setup cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RenderError {
@@ -124,11 +129,11 @@ pub(crate) fn indented(text: &str, by: usize) -> String {
 }
 
 /// A template as a block, the only style in which neither its tags nor their values need escapes. `column` is where
-/// its key or dash will be.
-fn template(text: &str, column: usize) -> Option<String> {
-    let text = jinja::normalized(text);
-    let lines = indented(&jinja::for_block(&text, column + 2), 2);
-    let block = if text.ends_with('\n') { format!("|2+\n{lines}") } else { format!("|2-\n{lines}\n") };
+/// its key or dash will be, and `wanted` where its lines should begin.
+fn template(text: &str, column: usize, wanted: usize) -> Option<String> {
+    let (text, by) = (jinja::normalized(text), wanted.saturating_sub(column).max(2));
+    let lines = indented(&jinja::for_block(&text, column + by), by);
+    let block = if text.ends_with('\n') { format!("|{by}+\n{lines}") } else { format!("|{by}-\n{lines}\n") };
     text.chars().all(printable).then_some(block)
 }
 
@@ -140,14 +145,16 @@ fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<
     let mut entry = match path {
         _ if !is_absolute || path.chars().any(char::is_control) => return Err(bad_path()),
         _ if jinja::is_template(path) => {
-            format!("path: {}", template(path, column + 2).ok_or_else(bad_path)?)
+            format!("path: {}", template(path, column + 2, FILE_COLUMN).ok_or_else(bad_path)?)
         }
         _ if jinja::has_delimiters(path) => return Err(bad_path()),
         _ => field("path", path)?,
     };
     let is_plain = |text: &str| text.chars().all(printable) && !jinja::has_delimiters(text);
+    // The KubeVirt provider turns a block that begins with white space into invalid YAML.
+    let suits_block = |text: &str| text.contains('\n') && !text.starts_with(char::is_whitespace);
     entry += &match content.expose_str() {
-        Some(text) if is_plain(text) && text.contains('\n') => field("content", LitString(text.to_owned()))?,
+        Some(text) if is_plain(text) && suits_block(text) => field("content", LitString(text.to_owned()))?,
         Some(text) if is_plain(text) => field("content", text)?,
         Some(text) if rules == Jinja::Legacy && rules.renders(*rendering, text) => {
             match jinja::protected(text) {
@@ -157,7 +164,7 @@ fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<
             }
         }
         Some(text) if rules.renders(*rendering, text) => {
-            "content: ".to_owned() + &template(text, column + 2).ok_or_else(no_text)?
+            "content: ".to_owned() + &template(text, column + 2, FILE_COLUMN).ok_or_else(no_text)?
         }
         None if *rendering == Rendering::Jinja => return Err(no_text()),
         _ => field("encoding", "b64")? + &field("content", STANDARD.encode(content.expose()))?,
@@ -176,7 +183,7 @@ fn run(index: usize, command: &Command, column: usize, rules: Jinja) -> Result<S
     let is_template = rules.is_template(&text);
     if is_template
         && rules == Jinja::Current
-        && let Some(block) = template(&text, column)
+        && let Some(block) = template(&text, column, COMMAND_COLUMN)
     {
         return Ok(format!("- {block}"));
     }

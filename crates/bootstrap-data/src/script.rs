@@ -9,8 +9,10 @@ use sha2::{Digest as _, Sha256};
 use crate::{Command, File, Jinja, NodeSetup, Permissions, RenderError, jinja, posix, quote_posix};
 pub(crate) use stages::staged;
 
-/// The last command of every setup. It creates the file that tells Cluster API of the success.
-pub const SENTINEL: &str = "mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete";
+/// The last command of every setup. It creates the file that tells Cluster API of the success. The KubeVirt
+/// provider reads it as an ordinary user, and demands this word.
+pub const SENTINEL: &str =
+    "(umask 022 && mkdir -p /run/cluster-api && echo success >/run/cluster-api/bootstrap-success.complete)";
 
 /// The directory of the script if no working directory is given.
 const DIR: &str = "/etc/k0s";

@@ -261,3 +261,27 @@ fn c33_tags_in_the_k0s_configuration_have_no_escaped_quotes() {
     let json = r#"{"a":{"b":"\"{{ ds[\"c\"] }}\" {{ include \"d\" }}"}}"#;
     assert_eq!(bootstrap_data::tags_in_json(json), json.replace(r#"\"c\""#, "'c'"));
 }
+
+/// It reads and writes the document with go-yaml 3, which puts the blocks of files in column 8 and those of commands in
+/// column 6, and gives a block that begins with white space a wrong indentation indicator.
+#[test]
+fn the_data_means_the_same_after_the_kubevirt_provider_has_added_its_user() {
+    let file = |text: &str| File::new("/a", Permissions::PUBLIC, text.to_owned());
+    let setup = NodeSetup {
+        files: ["  a\nb\n", "\na\n", "{{ ds.meta_data.motd }}\n"].map(file).into(),
+        commands: vec![Command::Script("echo '{{ ds.meta_data.motd }}'".to_owned())],
+        ..NodeSetup::default()
+    };
+    for users in [None, Some("write_files:\n- {path: /b}\nruncmd:\n- b\n")] {
+        let custom = users.map(|text| Custom { text: text.to_owned().into() });
+        let text = render(&NodeSetup { custom, ..setup.clone() });
+        for part in [
+            r#"content: "  a\nb\n""#,
+            r#"content: "\na\n""#,
+            "\n        {% filter indent(8) %}",
+            "\n      echo '{% filter indent(6) %}",
+        ] {
+            assert!(text.contains(part), "{part} in {text}");
+        }
+    }
+}

@@ -322,3 +322,19 @@ fn c91_a_download_that_breaks_off_is_repeated_and_its_last_failure_counts() {
         std::fs::remove_dir_all(dir).unwrap();
     }
 }
+
+/// The KubeVirt provider logs in as a user of its own, and compares the content.
+#[test]
+fn any_user_reads_success_in_the_sentinel() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let dir = std::env::temp_dir().join(format!("k0smotron-sentinel-{}", std::process::id()));
+    let command = SENTINEL.replace("/run/cluster-api", dir.to_str().unwrap());
+    let shell = std::process::Command::new("sh").args(["-c", &format!("umask 077; {command}")]).status();
+    assert!(shell.unwrap().success());
+    let file = dir.join("bootstrap-success.complete");
+    let modes = [&dir, &file].map(|path| path.metadata().unwrap().permissions().mode() & 0o777);
+    let content = std::fs::read_to_string(file).unwrap();
+    std::fs::remove_dir_all(dir).unwrap();
+    assert_eq!((&*content, modes), ("success\n", [0o755, 0o644]));
+}

@@ -28,7 +28,7 @@ foreach ($k0smotronLeft in 7200..0) {
 }
 $k0smotronPhase = 'phase prepare'
 try {
-  if ((Read-K0sText $k0smotronSentinel) -eq $k0smotronId) { Remove-K0sTask; exit 0 }
+  if ((Read-K0sText $k0smotronSentinel) -and (Read-K0sText C:\bootstrap\k0smotron-done) -eq $k0smotronId) { Remove-K0sTask; exit 0 }
   [IO.File]::Delete((Resolve-K0sPath C:\bootstrap\k0smotron-failed))
   $null = Start-Transcript -LiteralPath (Resolve-K0sPath C:\bootstrap.log) -Append
   # Cloudbase-Init sets no ACL on the files that it writes.
@@ -45,7 +45,8 @@ try {
     Start-Sleep 2
   }
   . $k0smotronSteps
-  Write-K0sText $k0smotronSentinel $k0smotronId
+  Write-K0sText C:\bootstrap\k0smotron-done $k0smotronId
+  Write-K0sText $k0smotronSentinel success
   Remove-K0sTask
 } catch {
   Write-Host "$k0smotronPhase failed: $_"

@@ -42,7 +42,7 @@ impl Worker<'_> {
     pub fn setup(self) -> NodeSetup {
         let steps = self.steps();
         let mut files = self.files;
-        // The id covers the token, so the sentinel of another bootstrap does not count.
+        // The id covers the token, so the success of another bootstrap does not count.
         let mut id = Sha256::new_with_prefix(&steps);
         for file in &mut files {
             file.path = path(&file.path);

@@ -89,7 +89,7 @@ fn assert_installed(windows: &Windows, setup: &NodeSetup) {
         assert!(windows.file(&file.path) == file.content.expose(), "{}", file.path);
     }
     assert!(windows.file(r"C:\bootstrap\k0s_install.ps1").starts_with("\u{feff}".as_bytes()));
-    assert!(!windows.file(r"C:\run\cluster-api\bootstrap-success.complete").is_empty());
+    assert_eq!(windows.file(r"C:\run\cluster-api\bootstrap-success.complete"), b"success");
     let acls = windows.state("acls");
     assert!(acls.starts_with(r"C:\bootstrap O:BAD:P(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)"), "{acls}");
     assert!(
