@@ -2471,6 +2471,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - ""
   resources:
@@ -2505,6 +2506,12 @@ rules:
   verbs:
   - list
   - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - "*"
+  verbs:
+  - get
 - apiGroups:
   - cluster.x-k8s.io
   resources:

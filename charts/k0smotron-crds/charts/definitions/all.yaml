@@ -51056,6 +51056,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - ""
   resources:
@@ -51090,6 +51091,12 @@ rules:
   verbs:
   - list
   - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - "*"
+  verbs:
+  - get
 - apiGroups:
   - cluster.x-k8s.io
   resources:

@@ -7,7 +7,7 @@ reasons! {
         tells: "Whether the Secret with the bootstrap data exists and, for a MachinePool, is up to date.",
 
         AVAILABLE "Available" {
-            meaning: "The bootstrap data exists. Above 16 KiB, the limit of EC2, the message gives its size.",
+            meaning: "The bootstrap data exists. Above 16 KiB the message gives its size, and a remedy if EC2 will refuse it.",
             next: "The controller extends the join token in it until the Machine has joined, and then \
                    deletes the token.",
             remedy: "",
@@ -173,6 +173,11 @@ reasons! {
             meaning: "The cloud-config in customUserDataRef is not YAML that the host can read.",
             next: "A host with cloud-init skips it, and a RemoteMachine refuses the bootstrap data.",
             remedy: "Correct the line that the message names, and replace the Machine.",
+        }
+        USER_DATA_TOO_LARGE "UserDataTooLarge" {
+            meaning: "The bootstrap data exceeds 16 KiB, and the AWS provider passes it to EC2 as it is.",
+            next: "EC2 refuses the instance or the launch template.",
+            remedy: "Follow the message. For a Machine with cloud-config, set uncompressedUserData to false.",
         }
         NODE_ADDRESS_MISSING "NodeAddressMissing" {
             meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",

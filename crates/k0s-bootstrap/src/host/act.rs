@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
-use bootstrap_data::from_json;
+use bootstrap_data::{NodeSetup, from_json};
 use cluster_api::ValidationError;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use jiff::Timestamp;
@@ -115,7 +115,7 @@ impl Hosts {
         };
         let (setup, format, text) = user_data(&parts, &contents, ours(&parts)?, given)?;
         let content = content::digests(&config.uid, &contents).filter(|_| S::ROLE == k0s::Role::Controller);
-        let data = Rendered { setup, format, text, inputs: None, content, keys: None };
+        let data = Rendered { setup, format, text, of_pool: BTreeMap::new(), content, keys: None };
         data.check_size(&parts, &contents)?;
         Ok(data)
     }
@@ -174,15 +174,20 @@ impl Hosts {
 
     /// The token in the data.
     async fn issued_token<S: Spec>(&self, facts: &HostFacts<S>) -> anyhow::Result<BootstrapToken> {
+        let setup = self.stored_setup(facts).await?;
+        let join = setup.files.iter().find_map(|file| JoinToken::decode(file.content.expose()).ok());
+        Ok(join.with_context(|| format!("Secret {} contains no join token", facts.config.name))?.token)
+    }
+
+    /// The files and commands in the data.
+    pub async fn stored_setup<S: Spec>(&self, facts: &HostFacts<S>) -> anyhow::Result<NodeSetup> {
         let config = &facts.config;
         let key = Key::new(&*config.namespace, &*config.name);
         let data = content::secret(&self.client, &key)
             .await?
             .with_context(|| format!("Secret {key} does not exist any more"))?;
         let setup = data.get(SETUP_KEY).with_context(|| format!("Secret {key} has no key {SETUP_KEY}"))?;
-        let setup = from_json(setup.expose())?;
-        let join = setup.files.iter().find_map(|file| JoinToken::decode(file.content.expose()).ok());
-        Ok(join.with_context(|| format!("Secret {key} contains no join token"))?.token)
+        Ok(from_json(setup.expose())?)
     }
 }
 

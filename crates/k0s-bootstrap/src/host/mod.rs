@@ -17,6 +17,7 @@ pub mod plan;
 mod revocation;
 pub mod secret;
 pub mod setup;
+pub mod size;
 pub mod status;
 #[cfg(test)]
 pub mod testing;
@@ -27,7 +28,7 @@ use api::ConfigStatus;
 use api::defaults::HostSpec;
 use cluster_api::{Bootstrap, Cluster, Machine, MachinePool};
 use kube::{Client, Resource as _};
-use reconcile::{Cache, Change, Context, FieldManager, Key, Primary, Triggers};
+use reconcile::{Cache, Change, Context, FieldManager, Key, Primary, Referred, Triggers};
 use workload::{SecretFact, WorkloadClusters};
 
 use observe::ClusterFacts;
@@ -78,6 +79,8 @@ pub struct Hosts {
     pools: Cache<MachinePool>,
     clusters: Cache<Cluster>,
     pub secrets: Cache<SecretFact>,
+    /// Only finds the version of a kind, so it watches no objects.
+    infrastructure: Referred<()>,
     pub bootstrap_script: bool,
     shell_expansion: bool,
     cloud_init_vars: bool,
@@ -95,6 +98,7 @@ impl Hosts {
             pools: context.typed(""),
             clusters: context.typed(""),
             secrets: workload::secrets(context),
+            infrastructure: Referred::new(context, |_| Ok(())),
             bootstrap_script,
             shell_expansion,
             cloud_init_vars,

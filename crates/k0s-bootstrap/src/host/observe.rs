@@ -8,7 +8,9 @@ use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPDATE_IN_PROGRESS, SECRET_KEY_CERTIFICATE, SECRET_KEY_VALUE,
     ca_secret,
 };
-use cluster_api::{Cluster, Machine, ValidationError, machine_owner, machine_pool_owner};
+use cluster_api::{
+    Cluster, ContractVersionedObjectReference, Machine, ValidationError, machine_owner, machine_pool_owner,
+};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::{Resource as _, ResourceExt as _};
@@ -17,8 +19,11 @@ use serde::{Deserialize, Serialize};
 use workload::SecretFact;
 
 use super::content::{self, Missing};
-use super::secret::{ENDPOINT_ANNOTATION, INPUTS_ANNOTATION, SETUP_KEY, as_owner};
+use super::secret::{
+    ENDPOINT_ANNOTATION, INPUTS_ANNOTATION, NEXT_ANNOTATION, SETUP_KEY, VERSION_ANNOTATION, as_owner,
+};
 use super::setup::CUSTOM;
+use super::size::Verbatim;
 use super::token::TokenRecord;
 use super::{Hosts, Spec};
 
@@ -57,6 +62,9 @@ pub struct HostFacts<S: Default> {
     /// The manager's default of `shellExpansion`. It is no input of the data, so a change replaces nothing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shell_expansion: bool,
+    /// Why EC2 gets the data as it is. Read only for large data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verbatim: Option<Verbatim>,
 }
 
 /// What matters of a config.
@@ -108,6 +116,11 @@ pub struct OwnerFacts {
     pub held: bool,
     /// Its infrastructure is a RemoteMachine.
     pub remote: bool,
+    /// Its infrastructure object.
+    pub infrastructure: ContractVersionedObjectReference,
+    /// The Secret from which a MachinePool takes its data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_secret: Option<String>,
 }
 
 /// What matters of a Cluster.
@@ -162,6 +175,12 @@ pub struct DataFacts {
     /// The value of [`INPUTS_ANNOTATION`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inputs: Option<String>,
+    /// The value of [`VERSION_ANNOTATION`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// The value of [`NEXT_ANNOTATION`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
     /// The value of [`ENDPOINT_ANNOTATION`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
@@ -232,6 +251,8 @@ impl DataFacts {
             complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
             size: secret.fact.value_size,
             inputs: secret.annotation(INPUTS_ANNOTATION).map(str::to_owned),
+            version: secret.annotation(VERSION_ANNOTATION).map(str::to_owned),
+            next: secret.annotation(NEXT_ANNOTATION).map(str::to_owned),
             endpoint: secret.annotation(ENDPOINT_ANNOTATION).map(str::to_owned),
             token: TokenRecord::from_annotations(Some(&secret.annotations().to_map())),
         }
@@ -279,7 +300,7 @@ impl Hosts {
         let data = data.map(|entry| DataFacts::new(&entry, &as_owner(&config)));
         let status = S::of(&reconcile.object).1.cloned().unwrap_or_default();
         let errors = reconcile.errors.clone();
-        let facts = HostFacts {
+        let mut facts = HostFacts {
             now: reconcile.now,
             config,
             errors,
@@ -291,7 +312,9 @@ impl Hosts {
             too_large: None,
             user_data_flaw: None,
             shell_expansion: self.shell_expansion || shell_arguments,
+            verbatim: None,
         };
+        facts.verbatim = self.verbatim(&facts).await;
         self.tokens.remember(&reconcile.key, &facts);
         Ok(facts)
     }
@@ -329,6 +352,8 @@ impl Hosts {
                 held: entry.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_some(),
                 deleting: entry.deleting(),
                 remote: crate::is_remote(&entry.fact),
+                infrastructure: entry.fact.spec.infrastructure_ref.clone(),
+                data_secret: None,
             }));
         }
         let Some(owner) = machine_pool_owner(meta) else { return Ok(None) };
@@ -350,6 +375,8 @@ impl Hosts {
             held: false,
             deleting: entry.deleting(),
             remote: false,
+            infrastructure: entry.fact.spec.template.spec.infrastructure_ref.clone(),
+            data_secret: entry.fact.spec.template.spec.bootstrap.data_secret_name.clone(),
         }))
     }
 

@@ -12,7 +12,7 @@ use super::decide::{HostStep, Wait};
 use super::observe::HostFacts;
 use super::parts::Parts;
 use super::setup::CUSTOM;
-use super::{Spec, secret, status};
+use super::{Spec, secret, size, status};
 
 /// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
 /// and neither are ConfigMaps.
@@ -118,10 +118,12 @@ fn retry<S: Spec>(wait: &Wait) -> Next {
 
 /// A plan that reports whether the bootstrap data exists.
 pub fn report<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Condition) -> HostPlan<How> {
+    let too_large = size::warning(facts).filter(|it| it.message == data.message);
+    let changed_endpoint = status::changed_endpoint(facts).map(|it| Event::of(&it, true));
     Plan {
         status: Some(status::status(facts, &data)),
         conditions: status::conditions(facts, &data),
-        events: Vec::from_iter(status::changed_endpoint(facts).map(|it| Event::of(&it, true))),
+        events: changed_endpoint.into_iter().chain(too_large).collect(),
         ..Plan::nothing(step, data.message)
     }
 }

@@ -27,6 +27,12 @@ pub const SETUP_KEY: &str = "setup";
 /// Annotation on the Secret of a MachinePool: a digest of the version and the spec that its data stands for.
 pub const INPUTS_ANNOTATION: &str = "k0smotron.io/bootstrap-inputs";
 
+/// Annotation on the Secret of a MachinePool: the k0s version among those inputs.
+pub const VERSION_ANNOTATION: &str = "k0smotron.io/bootstrap-version";
+
+/// Annotation on the Secret of a MachinePool: the name of the copy for a new version, until the pool refers to it.
+pub const NEXT_ANNOTATION: &str = "k0smotron.io/next-data-secret";
+
 /// Annotation on the Secret of a worker: the endpoint to which its join token leads.
 pub const ENDPOINT_ANNOTATION: &str = "k0smotron.io/join-token-endpoint";
 
@@ -35,8 +41,8 @@ pub struct Rendered {
     pub setup: NodeSetup,
     pub format: &'static str,
     pub text: pki::SecretBytes,
-    /// The value of [`INPUTS_ANNOTATION`].
-    pub inputs: Option<String>,
+    /// The annotations that only the Secret of a MachinePool has.
+    pub of_pool: BTreeMap<String, String>,
     /// The referenced content in it, which a control plane may follow.
     pub content: Option<workload::ContentDigests>,
     /// The value of [`ENCRYPTION_KEYS`].
@@ -137,7 +143,7 @@ fn data_secret<S: Spec>(
     annotations.extend(facts.shell_arguments().then(|| (takeover::args::MARK.to_owned(), "true".to_owned())));
     let endpoint = facts.endpoint().filter(|_| S::ROLE == k0s::Role::Worker);
     annotations.extend(endpoint.map(|it| (ENDPOINT_ANNOTATION.to_owned(), it.to_owned())));
-    annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
+    annotations.extend(data.of_pool.clone());
     annotations.extend(
         data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),
     );

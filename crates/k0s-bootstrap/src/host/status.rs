@@ -12,25 +12,8 @@ use super::decide::Wait;
 use super::observe::{DataFacts, HostFacts};
 use super::secret::INPUTS_ANNOTATION;
 
-/// The most user data that EC2 accepts. Other clouds accept more.
-const EC2_LIMIT: usize = 16 * 1024;
-
 pub fn available<S: Spec>(facts: &HostFacts<S>) -> Condition {
-    let size = facts.data.as_ref().map(|data| data.size).filter(|size| *size > EC2_LIMIT);
-    let message = size.map(|size| {
-        let on_aws = match facts.config.spec.common().ignition() {
-            Some(_) => "set ignition.storageType of the AWSMachineTemplate to ClusterObjectStore",
-            None if facts.config.spec.common().platform() == api::worker_config::Platform::Windows => {
-                "download them in preK0sCommands"
-            }
-            None => "set uncompressedUserData of the AWSMachineTemplate to false",
-        };
-        format!(
-            "the bootstrap data has {size} bytes, and EC2 accepts {EC2_LIMIT} (16 KiB); if the host is refused for \
-             that, move large entries of spec.files into its image, or {on_aws}"
-        )
-    });
-    Condition::new(reasons::TYPE, true, reasons::AVAILABLE, message.unwrap_or_default())
+    Condition::new(reasons::TYPE, true, reasons::AVAILABLE, super::size::message(facts).unwrap_or_default())
 }
 
 /// The data does not exist any more, and is not needed.

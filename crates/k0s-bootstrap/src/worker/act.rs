@@ -6,7 +6,7 @@ use reconcile::Reconcile;
 use super::decide::{Write, served_profile};
 use super::observe::Observed;
 use super::setup::ours;
-use super::{pool, taint};
+use super::{copies, taint};
 use crate::host::Hosts;
 use crate::host::act::{Action, tolerated};
 
@@ -18,6 +18,7 @@ pub async fn act(
     action: Action<Write>,
 ) -> anyhow::Result<bool> {
     match action {
+        Action::MakeData(Write::Copy) => copies::write(hosts, reconcile, observed).await,
         Action::MakeData(write) => make_data(hosts, reconcile, observed, write).await,
         Action::ExtendToken => Ok(tolerated("extend", hosts.extend_token(reconcile, &observed.host).await)),
         Action::RemoveToken => Ok(tolerated("remove", hosts.remove_token(reconcile, &observed.host).await)),
@@ -33,10 +34,9 @@ async fn make_data(
     let host = &observed.host;
     let Some(endpoint) = host.endpoint() else { return Ok(false) };
     let server = format!("https://{endpoint}");
-    let token = match write {
-        Write::Create => hosts.new_token(host, server).await?,
-        Write::Replace => hosts.same_token(host, server).await?,
-    };
+    let replaces = write == Write::Replace;
+    let token =
+        if replaces { hosts.same_token(host, server).await? } else { hosts.new_token(host, server).await? };
     let profile_has_taints = match served_profile(observed) {
         Some(name) => {
             hosts.workload(host).await?.required()?.worker_config_has_taints(name).await.required()?
@@ -52,10 +52,11 @@ async fn make_data(
         Ok(crate::from_go::with_proxy_files(ours(parts, &args, join), proxy_files))
     });
     let mut data = rendered.await?;
-    data.inputs = pool::inputs(host);
+    data.of_pool = copies::records(hosts, host).await?;
     let record = token.activate(host).await?;
-    match write {
-        Write::Create => Hosts::store(reconcile, host, &data, Some(&record)).await,
-        Write::Replace => Hosts::replace(reconcile, host, &data, &record).await,
+    if replaces {
+        Hosts::replace(reconcile, host, &data, &record).await
+    } else {
+        Hosts::store(reconcile, host, &data, Some(&record)).await
     }
 }

@@ -30,6 +30,8 @@ pub enum Write {
     Create,
     /// In place of other data, whose token it keeps.
     Replace,
+    /// From the original into the copy that a MachinePool uses.
+    Copy,
 }
 
 /// What only a worker waits for.
@@ -57,7 +59,8 @@ pub enum Wait {
 /// 1. The config is being deleted: do nothing.
 /// 2. No Machine or MachinePool owns it: wait, and write nothing (K-8).
 /// 3. The data exists: its token is extended, and removed in the end (C-34). The rules below apply only if it is
-///    that of a MachinePool whose version or config has changed (C-30).
+///    that of a MachinePool whose version or config has changed (C-30). Whenever nothing else is to be done,
+///    the copy that a pool uses is kept current.
 /// 4. The data does not exist, but the Machine has a Node: it needs none.
 /// 5. The spec is invalid: report the errors.
 /// 6. Cluster, infrastructure, endpoint, control plane or CA are missing, or the control plane is hibernated: wait.

@@ -3,6 +3,7 @@
 //! A worker has joined when its Machine has a Node. What it has in common with controllers is in `host`.
 
 mod act;
+mod copies;
 mod decide;
 mod notation;
 mod observe;

@@ -1,11 +1,14 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
+use std::collections::BTreeMap;
+
 use api::worker_config::Platform;
 use api::{K0sWorkerConfig, K0sWorkerConfigSpec};
 use reconcile::Reconcile;
 use serde::{Deserialize, Serialize};
 use workload::Reach;
 
+use super::copies::{self, CopyFacts};
 use super::decide::before_reads;
 use crate::host::observe::HostFacts;
 use crate::host::{Hosts, windows};
@@ -27,6 +30,9 @@ pub struct Observed {
     /// The host runs Windows, and its cluster relies on a proxy for Linux. Read together with `served`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_proxy: bool,
+    /// The copies of the data of a MachinePool, by their names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub copies: BTreeMap<String, CopyFacts>,
 }
 
 /// Every read of a reconcile.
@@ -36,7 +42,8 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sWorkerConfig>) -> a
         Some(cluster) if host.data.is_none() => hosts.has_ca(reconcile, &cluster.name).await?,
         _ => host.data.is_some(),
     };
-    let mut observed = Observed { host, has_ca, served: None, lacks_proxy: false };
+    let copies = copies::observe(hosts, reconcile, &host).await?;
+    let mut observed = Observed { host, has_ca, served: None, lacks_proxy: false, copies };
     if before_reads(&observed).is_none() {
         hosts.observe_content(&mut observed.host).await?;
         observed.served = Some(match hosts.workload(&observed.host).await? {

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::decide::{Step, Wait, Write, decide};
 use super::observe::Observed;
-use super::{status, version};
+use super::{copies, status, version};
 use crate::host::decide::{HostStep, needs_data};
 use crate::host::plan::{self as common, CONTENT_RETRY, HostPlan};
 use crate::host::secret::{self, INPUTS_ANNOTATION};
@@ -51,6 +51,12 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
     // While the new data of a pool waits for something, hosts join with the token in the old data.
     if let Err(HostStep::Settled { next }) = needs_data(host) {
         plan.next = plan.next.or_sooner(next);
+        if plan.effects.is_empty() {
+            plan.effects = copies::upkeep(observed);
+        }
+    }
+    if let Some(status) = &mut plan.status {
+        copies::name_in(status, observed);
     }
     plan
 }

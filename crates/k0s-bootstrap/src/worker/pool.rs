@@ -23,14 +23,19 @@ pub enum Data {
 
 /// A digest of the inputs; `None` unless the owner is a MachinePool.
 pub fn inputs(facts: &HostFacts<K0sWorkerConfigSpec>) -> Option<String> {
-    let pool = facts.owner.as_ref().filter(|owner| owner.pool)?;
+    facts.owner.as_ref().filter(|owner| owner.pool)?;
     let mut spec = facts.config.spec.clone();
     // It is not part of the data, and providers replace hosts when the data changes.
     spec.secret_metadata = None;
-    let version = spec.version.take().filter(|text| !text.is_empty()).or_else(|| pool.version.clone());
-    let completed = |text: String| text.parse::<k0s::Version>().map_or(text, |it| it.completed().to_string());
-    spec.version = version.map(completed);
+    spec.version = version(facts);
     Some(k0s::digest(&k0s::canonical(&json!(spec))))
+}
+
+/// The k0s version that hosts get.
+pub fn version(facts: &HostFacts<K0sWorkerConfigSpec>) -> Option<String> {
+    let own = facts.config.spec.version.clone().filter(|text| !text.is_empty());
+    let text = own.or_else(|| facts.owner.as_ref()?.version.clone())?;
+    Some(text.parse::<k0s::Version>().map_or(text, |it| it.completed().to_string()))
 }
 
 pub fn compare(facts: &HostFacts<K0sWorkerConfigSpec>) -> Data {

@@ -6,6 +6,7 @@ mod args;
 mod custom_user_data;
 mod formats;
 mod pools;
+mod sizes;
 mod taints;
 mod versions;
 
@@ -145,17 +146,6 @@ fn an_expired_token_is_reported_and_the_data_stays_available() {
     let token = plan.conditions.iter().find(|one| one.type_ == "JoinTokenValid").unwrap();
     assert_eq!((token.status, &*token.reason), (ConditionStatus::False, "Expired"));
     assert_eq!(reason(&observed).0, ConditionStatus::True);
-}
-
-#[test]
-fn above_16_kib_the_condition_of_the_data_gives_size_and_remedy_and_ready_stays_silent() {
-    let of_size = |size: usize| with(json!({"data": {"ours": true, "complete": true, "size": size}}));
-    assert_eq!(reason(&of_size(16384)).2, "");
-    let (status, _, message) = reason(&of_size(16385));
-    assert_eq!(status, ConditionStatus::True);
-    assert!(message.contains("16385 bytes") && message.contains("uncompressedUserData"), "{message}");
-    let conditions = plan(&of_size(16385)).conditions;
-    assert_eq!(conditions.iter().find(|one| one.type_ == "Ready").unwrap().message, "");
 }
 
 #[test]

@@ -4,9 +4,9 @@ use anyhow::{Context as _, Result};
 use bootstrap_data::from_json;
 use k0s::JoinToken;
 use k8s_openapi::api::core::v1::Secret;
-use kube::api::DeleteParams;
+use kube::api::{DeleteParams, ListParams};
 use kube::{Api, ResourceExt as _};
-use serde_json::json;
+use serde_json::{Value, json};
 use testbed::control_plane::apply;
 
 use crate::lifecycle::user_of;
@@ -79,6 +79,86 @@ async fn c30_the_data_of_a_pool_survives_a_new_manager_and_follows_version_and_s
     let extended = data_when(&world, |data| data.annotations()[EXPIRES] != past).await?;
     assert_eq!((&extended.data, &extended.annotations()[INPUTS]), (&last.data, &last.annotations()[INPUTS]));
     world.reason("default", "DataSecretAvailable", "Available").await?;
+    world.quiet().await?;
+    process.stop().await;
+    Ok(())
+}
+
+async fn set_pool(world: &World, spec: Value) -> Result<()> {
+    world.patch("default", "MachinePool", "p1", json!({"spec": {"template": {"spec": spec}}})).await
+}
+
+/// Waits until the config names a Secret that has this text and the data of `w1`. Then it copies the name to the pool, as
+/// Cluster API does, and waits until no other Secret with data is left.
+async fn name_with(world: &World, wanted: &str) -> Result<String> {
+    let api = Api::<Secret>::namespaced(world.client.clone(), "default");
+    let original = data_when(world, |data| text(data, "value").contains(wanted)).await?;
+    let name = until(async || {
+        let config = world.get("default", "K0sWorkerConfig", "w1").await?.context("no config")?;
+        let Some(name) = config.data["status"]["dataSecretName"].as_str() else { return Ok(None) };
+        let pending = original.annotations().get("k0smotron.io/next-data-secret");
+        let found = api.get_opt(name).await?.filter(|it| it.data == original.data);
+        Ok(found.map(|it| it.name_any()).filter(|name| pending.is_none_or(|it| it == name)))
+    })
+    .await?;
+    set_pool(world, json!({"bootstrap": {"dataSecretName": name}})).await?;
+    let with_data = ListParams::default().labels("app.kubernetes.io/component=bootstrap");
+    let is_in_use = |it: &Secret| {
+        ["w1", &name].contains(&&*it.name_any())
+            && it.owner_references().len() == 1
+            && !it.annotations().contains_key("k0smotron.io/next-data-secret")
+    };
+    until(async || Ok(api.list(&with_data).await?.iter().all(is_in_use).then_some(()))).await?;
+    Ok(name)
+}
+
+#[tokio::test]
+async fn c30_the_secret_of_a_pool_gets_a_new_name_with_each_version_and_with_nothing_else() -> Result<()> {
+    let world = with_pool().await?;
+    let start = || World::start(world.client.clone(), "default");
+    let process = start();
+    assert_eq!(name_with(&world, "v1.34.1+").await?, "w1");
+    set_pool(&world, json!({"version": "v1.34.2"})).await?;
+    let second = name_with(&world, "v1.34.2+").await?;
+    assert_ne!(second, "w1");
+
+    world.patch("default", "K0sWorkerConfig", "w1", json!({"spec": {"args": ["--debug"]}})).await?;
+    assert_eq!(name_with(&world, "--debug").await?, second);
+    let past = "2020-01-01T00:00:00Z";
+    world.patch("default", "Secret", "w1", json!({"metadata": {"annotations": {EXPIRES: past}}})).await?;
+    data_when(&world, |data| data.annotations()[EXPIRES] != past).await?;
+    for lost in [&*second, "w1"] {
+        world.api("default", "Secret").delete(lost, &DeleteParams::default()).await?;
+        assert_eq!(name_with(&world, "--debug").await?, second);
+    }
+
+    // A move drops the status, and a restore also the owners.
+    process.stop().await;
+    let dropped = json!({"dataSecretName": null, "initialization": null, "observedGeneration": null, "conditions": null});
+    world.status("default", "K0sWorkerConfig", "w1", dropped).await?;
+    world.patch("default", "Secret", &second, json!({"metadata": {"ownerReferences": null}})).await?;
+    let process = start();
+    assert_eq!(name_with(&world, "--debug").await?, second);
+    set_pool(&world, json!({"version": "v1.34.1"})).await?;
+    let third = name_with(&world, "v1.34.1+").await?;
+    assert!(third != second && third != "w1", "{third}");
+
+    // An earlier release has pointed the pool back to the original, and has recorded no version.
+    let earlier = json!({"metadata": {"annotations": {"k0smotron.io/bootstrap-version": null}}});
+    process.stop().await;
+    world.status("default", "K0sWorkerConfig", "w1", json!({"dataSecretName": "w1"})).await?;
+    world.patch("default", "Secret", "w1", earlier.clone()).await?;
+    world.patch("default", "K0sWorkerConfig", "w1", json!({"spec": {"args": ["--verbose"]}})).await?;
+    let process = start();
+    assert_eq!(name_with(&world, "--verbose").await?, "w1");
+
+    // The version changes while that release is being replaced.
+    process.stop().await;
+    world.patch("default", "Secret", "w1", earlier).await?;
+    set_pool(&world, json!({"version": "v1.34.2"})).await?;
+    let process = start();
+    assert_eq!(name_with(&world, "v1.34.2+").await?, second);
+    assert_eq!(world.tokens().await?.len(), 1);
     world.quiet().await?;
     process.stop().await;
     Ok(())

@@ -33,7 +33,8 @@ const COMMON: &[Rule] = &[
 ];
 
 const BOOTSTRAP: &[Rule] = &[
-    ("", &["secrets"], &["get", "list", "watch", "create", "patch"]),
+    // A MachinePool has a Secret for each version, and the superseded ones are deleted.
+    ("", &["secrets"], OWN),
     // For the content of files, and for the lock that says which Machine initializes a cluster.
     ("", &["configmaps"], GET),
     ("", &["configmaps"], CREATE),
@@ -41,6 +42,8 @@ const BOOTSTRAP: &[Rule] = &[
     ("", &["services"], LIST),
     ("cluster.x-k8s.io", &["clusters", "machines"], READ),
     ("cluster.x-k8s.io", &["machinepools"], WATCH),
+    // Only the infrastructure object tells whether large data reaches its host.
+    ("infrastructure.cluster.x-k8s.io", &["*"], GET),
     // For the condition NodeLinked.
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
     ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs", "k0sworkerconfigs"], READ),

@@ -1,9 +1,14 @@
 //! The size of the first controller's bootstrap data, with everything that a K0sControlPlane generates for it.
 
+use std::hash::{DefaultHasher, Hasher as _};
+use std::io::Write as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use k8s_openapi::api::core::v1::Secret;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use flate2::write::GzEncoder;
+use k8s_openapi::api::core::v1::{Event, Secret};
 use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
 use manager::bundle::{self, Bundle, IMAGE};
@@ -40,11 +45,15 @@ async fn first(api: &Api<DynamicObject>) -> Result<DynamicObject> {
     api.list(&all).await?.items.pop().context("it is gone")
 }
 
-/// Applies the example with a change of its control plane, and plays the part of Cluster API. Returns the size of the
-/// data and the message of its condition.
-async fn data(bed: &Bed, namespace: &str, change: impl FnOnce(&mut Value)) -> Result<(usize, String)> {
+/// Applies the example with a change of the specs of its control plane and its AWSMachines, and plays the part of
+/// Cluster API. Returns the data and the message of its condition.
+async fn data(
+    bed: &Bed,
+    namespace: &str,
+    change: impl FnOnce(&mut Value, &mut Value),
+) -> Result<(String, String)> {
     let example = testbed::yaml::read(Path::new("../../docs/examples/aws-machines.yaml"))?;
-    let [mut cluster, mut plane, template] =
+    let [mut cluster, mut plane, mut template] =
         ["Cluster", "K0sControlPlane", "AWSMachineTemplate"].map(|kind| {
             let mut object = example.iter().find(|object| object["kind"] == kind).unwrap().clone();
             object["metadata"]["namespace"] = json!(namespace);
@@ -52,6 +61,7 @@ async fn data(bed: &Bed, namespace: &str, change: impl FnOnce(&mut Value)) -> Re
         });
     let port: u16 = bed.server.url().rsplit(':').next().unwrap().parse()?;
     cluster["spec"]["controlPlaneEndpoint"] = json!({"host": "127.0.0.1", "port": port});
+    change(&mut plane["spec"], &mut template["spec"]["template"]["spec"]);
     bed.namespace(namespace).await?;
     bed.apply(template).await?;
     bed.apply(cluster).await?;
@@ -61,7 +71,6 @@ async fn data(bed: &Bed, namespace: &str, change: impl FnOnce(&mut Value)) -> Re
     clusters.patch_status(&cluster.name_any(), &how, &Patch::Merge(provisioned)).await?;
     plane["metadata"]["ownerReferences"] = owned_by("Cluster", &cluster);
     plane["metadata"]["labels"]["cluster.x-k8s.io/cluster-name"] = json!(cluster.name_any());
-    change(&mut plane["spec"]);
     bed.apply(plane).await?;
 
     let machine = first(&bed.api(CORE, "Machine", "machines", namespace)).await?;
@@ -79,14 +88,54 @@ async fn data(bed: &Bed, namespace: &str, change: impl FnOnce(&mut Value)) -> Re
         .await?;
     let secret = Api::<Secret>::namespaced(bed.admin.clone(), namespace).get(&name).await?;
     let text = String::from_utf8(secret.data.unwrap()["value"].0.clone())?;
-    assert_eq!(text.matches("PRIVATE KEY-----").count(), 8, "it has all four keys");
+    assert!(text.matches("PRIVATE KEY-----").count() >= 8, "it has all four keys");
     assert!(text.matches("127.0.0.1").count() <= 5);
-    println!("{namespace}: {} bytes", text.len());
-    Ok((text.len(), condition().await?.unwrap().2))
+    println!("{namespace}: {} bytes, {} after gzip", text.len(), gzipped(&text)?);
+    Ok((text, condition().await?.unwrap().2))
+}
+
+/// The size at the default level, which the AWS provider uses.
+fn gzipped(text: &str) -> Result<usize> {
+    let mut gzip = GzEncoder::new(Vec::new(), flate2::Compression::default());
+    gzip.write_all(text.as_bytes())?;
+    Ok(gzip.finish()?.len())
+}
+
+/// A tunnel, a file of 5 KiB that is random base64, single sign-on and two charts.
+fn large(spec: &mut Value) {
+    let mut dice = DefaultHasher::new();
+    let bytes = (0..480).flat_map(|round| {
+        dice.write_u32(round);
+        dice.finish().to_le_bytes()
+    });
+    let config = &mut spec["k0sConfigSpec"];
+    config["files"] = json!([{"path": "/etc/large", "content": STANDARD.encode(bytes.collect::<Vec<_>>())}]);
+    config["tunneling"] = json!({"enabled": true, "serverAddress": "tunnel.example.com", "serverNodePort": 0, "tunnelingNodePort": 0});
+    config["k0s"]["spec"]["api"]["extraArgs"] = json!({
+        "oidc-issuer-url": "https://login.example.com/realms/platform", "oidc-client-id": "kubernetes",
+        "oidc-username-claim": "email", "oidc-groups-claim": "groups", "oidc-groups-prefix": "sso:",
+    });
+    let values = "args: [--v=2, --cloud-provider=aws, --configure-cloud-routes=false]\n\
+                  nodeSelector: {node-role.kubernetes.io/control-plane: 'true'}\n\
+                  resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 256Mi}}\n";
+    let (repositories, charts): (Vec<_>, Vec<_>) = ["aws-cloud-controller-manager", "aws-ebs-csi-driver"]
+        .into_iter()
+        .map(|name| {
+            let chart = json!({"name": name, "chartname": format!("{name}/{name}"), "namespace": "kube-system", "version": "1.2.3", "values": values});
+            (json!({"name": name, "url": format!("https://charts.example.com/{name}")}), chart)
+        })
+        .unzip();
+    config["k0s"]["spec"]["extensions"]["helm"] = json!({"repositories": repositories, "charts": charts});
+}
+
+async fn warnings(bed: &Bed, namespace: &str) -> Result<Vec<String>> {
+    let selected = ListParams::default().fields("reason=UserDataTooLarge,type=Warning");
+    let events = Api::<Event>::namespaced(bed.admin.clone(), namespace).list(&selected).await?;
+    Ok(events.into_iter().filter_map(|it| it.message).collect())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_first_controller_of_the_aws_example_needs_at_most_14_kib() -> Result<()> {
+async fn the_first_controller_of_the_aws_example_fits_ec2_or_gets_a_warning() -> Result<()> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
     bed.install(&bundle::objects(Bundle::Everything, IMAGE)?).await?;
     bed.install_cluster_api().await?;
@@ -94,19 +143,38 @@ async fn the_first_controller_of_the_aws_example_needs_at_most_14_kib() -> Resul
     let manager = bed.manager("size", Bundle::Everything, &[])?;
     manager.until_ready().await?;
 
-    let example = data(&bed, "example", |_| ()).await.with_context(|| manager.log())?;
-    let plain = data(&bed, "plain", |spec| {
+    let example = data(&bed, "example", |_, _| ()).await.with_context(|| manager.log())?;
+    let plain = data(&bed, "plain", |spec, _| {
         spec["version"] = json!("v1.34.1+k0s.0");
         spec["k0sConfigSpec"]["args"] = json!([]);
         spec["k0sConfigSpec"]["k0s"]["spec"] = json!({"telemetry": {"enabled": false}});
     });
     // This version also gets the file that opens the health paths.
-    let health = data(&bed, "health", |spec| spec["version"] = json!("v1.36.3+k0s.2"));
-    for (size, message) in [example, plain.await?, health.await?] {
+    let health = data(&bed, "health", |spec, _| spec["version"] = json!("v1.36.3+k0s.2"));
+    for (text, message) in [example, plain.await?, health.await?] {
+        let size = text.len();
         assert!(size + ENDPOINT_ALLOWANCE <= 14 * 1024 && message.is_empty(), "{size} bytes; {message}");
     }
-    let files = json!([{"path": "/etc/large", "content": "x".repeat(8192)}]);
-    let (size, message) = data(&bed, "large", |spec| spec["k0sConfigSpec"]["files"] = files).await?;
-    assert!(message.contains(&format!("has {size} bytes")), "{message}");
+
+    // The older version gets more files and commands.
+    for (namespace, version) in [("large", "v1.36.3+k0s.2"), ("old", "v1.31.5+k0s.0")] {
+        let compressed = data(&bed, namespace, |spec, _| {
+            large(spec);
+            spec["version"] = json!(version);
+        });
+        let (text, message) = compressed.await.with_context(|| manager.log())?;
+        // The compressor of Go differs a little from ours.
+        assert!(gzipped(&text)? + ENDPOINT_ALLOWANCE <= 15 * 1024 + 512);
+        assert_eq!(message, format!("the bootstrap data has {} bytes", text.len()));
+    }
+    let uncompressed = data(&bed, "uncompressed", |spec, machine| {
+        large(spec);
+        machine.as_object_mut().unwrap().remove("uncompressedUserData");
+    });
+    let (text, message) = uncompressed.await?;
+    assert!(message.contains(&format!("has {} bytes", text.len())), "{message}");
+    assert!(message.contains("uncompressedUserData"), "{message}");
+    eventually("it warns", || async { Ok(warnings(&bed, "uncompressed").await? == [&*message]) }).await?;
+    assert_eq!(warnings(&bed, "large").await?, [""; 0]);
     Ok(())
 }

@@ -8,8 +8,6 @@ use crate::snapshot::Change;
 /// What may change between 138be96 and later releases. An entry has the plural of a kind and
 /// the prefix of field paths, and needs a comment that says why it restarts no pod and replaces no Machine.
 const SINCE_THE_FIRST_RELEASE: &[(&str, &str)] = &[
-    // Only a message: it gives the size of large bootstrap data.
-    ("k0scontrollerconfigs", "/status/conditions/DataSecretAvailable/message"),
     // Only metadata: SSH keys are held, and what a restore would lose with the status is recorded.
     ("secrets", "/metadata/finalizers"),
     ("secrets", "/metadata/labels/k0smotron.io/key-in-use"),
@@ -45,6 +43,14 @@ const WITH_HEALTH_CHECKS: &[&str] = &[
     // The simulated clusters do lack these components.
     "/SchedulerUnhealthy",
     "/ControllerManagerUnhealthy",
+];
+
+/// What may change since all releases up to a20081a3 about bootstrap data, whose Secret keeps its name and content.
+const ABOUT_BOOTSTRAP_DATA: &[&str] = &[
+    // A MachinePool's data gets a record of its version, so that a later change can be told.
+    "/metadata/annotations/k0smotron.io/bootstrap-version",
+    // The size of large data comes without advice for AWS on other providers.
+    "/status/conditions/DataSecretAvailable/message",
 ];
 
 /// What the retention policy entails for the one cluster with `autoDeletePVCs`: its StatefulSet gets a new generation, and
@@ -102,7 +108,8 @@ pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Ve
     let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
     let has_checks = base.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""));
     let is_of_checks = |change: &Change| WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path));
-    let changes = changes.iter().filter(|it| has_checks || !is_of_checks(it)).filter(|it| {
+    let changes = changes.iter().filter(|it| !ABOUT_BOOTSTRAP_DATA.contains(&&*it.path));
+    let changes = changes.filter(|it| has_checks || !is_of_checks(it)).filter(|it| {
         !((!base.has_security() && reports_progress(it)) || (is_first_release(base) && is_allowed(it)))
     });
     writes
