@@ -8,6 +8,7 @@
 # Variables without a default:
 #   VSPHERE_SERVER          written exactly as for the clusters
 #   VSPHERE_DATACENTER      name or inventory path
+#   VSPHERE_DATASTORE       unless each zone has its own
 #   VSPHERE_ZONE_A_CLUSTER  name or inventory path of the compute cluster
 # Variables with a default:
 #   VSPHERE_ZONE_A                zone-a; the zone's name, and the tag on its compute cluster

@@ -2,7 +2,6 @@
 
 use std::hash::{DefaultHasher, Hasher as _};
 use std::io::Write as _;
-use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use base64::Engine as _;
@@ -16,6 +15,7 @@ use serde_json::{Value, json};
 use testbed::control_plane::ControlPlaneOptions;
 
 use crate::bed::{Bed, eventually};
+use crate::example_files::objects;
 
 const CORE: &str = "cluster.x-k8s.io/v1beta2";
 /// The test's endpoint is on loopback. The name of a load balancer has up to 90 bytes, and occurs up to five times.
@@ -45,14 +45,14 @@ async fn first(api: &Api<DynamicObject>) -> Result<DynamicObject> {
     api.list(&all).await?.items.pop().context("it is gone")
 }
 
-/// Applies the example with a change of the specs of its control plane and its AWSMachines, and plays the part of
-/// Cluster API. Returns the data and the message of its condition.
+/// Applies the template for AWS with a change of the specs of its control plane and its AWSMachines, and plays the part
+/// of Cluster API. Returns the data and the message of its condition.
 async fn data(
     bed: &Bed,
     namespace: &str,
     change: impl FnOnce(&mut Value, &mut Value),
 ) -> Result<(String, String)> {
-    let example = testbed::yaml::read(Path::new("../../docs/examples/aws-machines.yaml"))?;
+    let example = objects("templates/clouds/aws-machines.yaml")?;
     let [mut cluster, mut plane, mut template] =
         ["Cluster", "K0sControlPlane", "AWSMachineTemplate"].map(|kind| {
             let mut object = example.iter().find(|object| object["kind"] == kind).unwrap().clone();
@@ -135,7 +135,7 @@ async fn warnings(bed: &Bed, namespace: &str) -> Result<Vec<String>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_first_controller_of_the_aws_example_fits_ec2_or_gets_a_warning() -> Result<()> {
+async fn the_first_controller_of_the_aws_template_fits_ec2_or_gets_a_warning() -> Result<()> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
     bed.install(&bundle::objects(Bundle::Everything, IMAGE)?).await?;
     bed.install_cluster_api().await?;

@@ -2,16 +2,17 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use manager::bundle::{self, Bundle, IMAGE};
-use serde_json::{Value, json};
+use serde_json::Value;
 use testbed::control_plane::{ControlPlaneOptions, apply, install_with_local_webhooks, with_one_version};
-use testbed::tools::{self, Files};
+use testbed::tools::{self, Files, Tool};
 use testbed::{Port, cluster_api, yaml};
 
 use crate::bed::{Bed, eventually};
-use crate::example_files::{HETZNER, MANIFESTS, METAL3_RBAC, in_repository};
+use crate::example_files::{HETZNER, MANIFESTS, METAL3_RBAC, VARIABLES, in_repository, objects};
 
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
 
@@ -20,7 +21,8 @@ const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
 async fn long_run_the_examples_and_the_docker_class_pass_a_strict_dry_run() -> Result<()> {
     let (bed, port) = (Bed::bare(ControlPlaneOptions::default()).await?, Port::reserve()?);
     bed.install_cluster_api().await?;
-    bed.server.apply_crds(&cluster_api::crds_of(&["machinedeployments", "clusterclasses"])?).await?;
+    let plurals = ["machinedeployments", "machinehealthchecks", "machinepools", "clusterclasses"];
+    bed.server.apply_crds(&cluster_api::crds_of(&plurals)?).await?;
     install_with_local_webhooks(&bed.admin, &bundle::objects(Bundle::Everything, IMAGE)?, port.number())
         .await?;
     let manager = bed.manager("all", Bundle::Everything, &[&format!("--webhook-port={}", port.number())])?;
@@ -28,7 +30,9 @@ async fn long_run_the_examples_and_the_docker_class_pass_a_strict_dry_run() -> R
 
     for (file, provider) in MANIFESTS {
         let (foreign, others) = foreign_and_other_objects(file)?;
-        dry_run(&bed, &json!({"apiVersion": "v1", "kind": "List", "items": others})).context(file)?;
+        for object in &others {
+            dry_run(&bed, object).context(file)?;
+        }
         if let Some((module, folder)) = provider {
             fit_their_crds(&bed, foreign, &tools::files(module)?.join(folder)).await.context(file)?;
         } else {
@@ -36,6 +40,33 @@ async fn long_run_the_examples_and_the_docker_class_pass_a_strict_dry_run() -> R
         }
     }
     the_role_lets_metal3_read_control_planes(&bed).await
+}
+
+#[test]
+#[ignore = "builds clusterctl; run sudo hack/test long"]
+fn long_run_clusterctl_generates_the_same_objects_from_the_cloud_templates() -> Result<()> {
+    let home = tempfile::tempdir()?;
+    for (file, _) in MANIFESTS.into_iter().filter(|(file, _)| file.starts_with("templates/clouds/")) {
+        let mut clusterctl = Command::new(tools::path(Tool::Clusterctl)?);
+        if file.ends_with("-zones.yaml") {
+            clusterctl.args(["generate", "yaml"]);
+        } else {
+            clusterctl.args(["generate", "cluster", "my-cluster", "--target-namespace", "default"]);
+        }
+        clusterctl.arg("--from").arg(in_repository(file)).env_clear().envs(VARIABLES.iter().copied());
+        clusterctl.env("HOME", home.path()).env("KUBECONFIG", "/dev/null");
+        clusterctl.env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true");
+        let generated = yaml::objects(&testbed::run::output(&mut clusterctl)?)?;
+        let expected = objects(file)?;
+        assert_eq!(generated.len(), expected.len(), "{file}");
+        for mut object in expected {
+            if !file.ends_with("-zones.yaml") {
+                object["metadata"]["namespace"] = "default".into();
+            }
+            ensure!(generated.contains(&object), "clusterctl does not generate {object} from {file}");
+        }
+    }
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -49,8 +80,7 @@ async fn long_run_hetzner_objects_pass_a_strict_dry_run() -> Result<()> {
 }
 
 fn foreign_and_other_objects(file: &str) -> Result<(Vec<Value>, Vec<Value>)> {
-    let objects = yaml::read(&in_repository(file))?.into_iter();
-    Ok(objects.partition(|object| text(&object["apiVersion"]).starts_with(INFRASTRUCTURE)))
+    Ok(objects(file)?.into_iter().partition(|object| text(&object["apiVersion"]).starts_with(INFRASTRUCTURE)))
 }
 
 async fn fit_their_crds(bed: &Bed, objects: Vec<Value>, config: &Path) -> Result<()> {
