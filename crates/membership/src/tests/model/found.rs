@@ -50,6 +50,13 @@ fn a_failed_health_check_does_not_interrupt_a_slow_join() {
 }
 
 #[test]
+fn i41_a_corrected_template_ends_the_wait_for_a_host() {
+    for (replicas, settled) in [(3, 0), (3, 1), (3, 3)] {
+        settles(L3, replicas, settled, &[Crash(0), Mistype, Tick(0), Tick(0), Tick(0)]);
+    }
+}
+
+#[test]
 fn i12_a_site_that_was_shut_down_in_turn_keeps_a_controller_that_boots_late() {
     let keeps_all = |late| {
         let (mut world, mut manager) = (World::new(L3, 3, 3), Manager::default());

@@ -47,7 +47,10 @@ impl History {
             manager.reconcile(&mut world)?;
         }
         (world.partitioned, manager.stale, manager.crash) = (false, None, None);
-        world.spec.paused = false;
+        (world.spec.paused, world.sold_out) = (false, false);
+        if world.spec.mistyped == Some(world.spec.arguments) {
+            Incident::NewArguments.happens(&mut world, &mut manager);
+        }
         world.nodes.iter_mut().filter(|node| node.host != Host::Running).for_each(Node::restart);
         for _ in 0..500 {
             let step = manager.reconcile(&mut world)?;

@@ -13,6 +13,9 @@ pub enum Incident {
     JoinTimeout,
     Scale(usize),
     NewArguments,
+    /// The spec gets a template from which no host can be created. [`Self::NewArguments`] corrects it.
+    Mistype,
+    SoldOut(bool),
     NewVersion,
     NewUrl,
     Choose(Strategy),
@@ -62,6 +65,8 @@ impl Incident {
             133..139 => Self::ReplaceLostHosts,
             139 => Self::ForeignPlan,
             140..146 => Self::HealthCheck(node, random.u8(..3) == 0),
+            146..149 => Self::Mistype,
+            149..153 => Self::SoldOut(random.bool()),
             _ => Self::Tick(random.u8(..) & random.u8(..)),
         }
     }
@@ -107,15 +112,18 @@ impl Incident {
             Self::JoinTimeout => {
                 // A host that works joins within this time, or gives up.
                 (0..3).for_each(|_| world.tick(0));
-                for node in
-                    world.nodes.iter_mut().filter(|node| node.is_joining() && node.host != Host::Waiting)
-                {
+                for node in world.nodes.iter_mut().filter(|node| node.is_joining() && node.has_had_host()) {
                     node.host = Host::Stopped;
                 }
                 world.now += JOIN_TIMEOUT.as_secs();
             }
             Self::Scale(replicas) => world.replicas = replicas,
             Self::NewArguments => world.spec.arguments += 1,
+            Self::Mistype => {
+                world.spec.arguments += 1;
+                world.spec.mistyped = Some(world.spec.arguments);
+            }
+            Self::SoldOut(sold_out) => world.sold_out = sold_out,
             Self::NewVersion => world.spec.version += 1,
             Self::NewUrl => world.spec.url += 1,
             Self::Choose(strategy) => world.spec.strategy = strategy,
@@ -141,7 +149,12 @@ impl Incident {
         }
         let edits = matches!(
             self,
-            Self::Scale(_) | Self::NewArguments | Self::NewVersion | Self::NewUrl | Self::Choose(_)
+            Self::Scale(_)
+                | Self::NewArguments
+                | Self::Mistype
+                | Self::NewVersion
+                | Self::NewUrl
+                | Self::Choose(_)
         );
         world.generation += u32::from(edits);
     }

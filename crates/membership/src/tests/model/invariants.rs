@@ -20,7 +20,7 @@ pub enum Broken {
     /// The host of a member was released.
     Hook,
     Finalizer,
-    /// A Machine was deleted or updated although nothing called for that.
+    /// A Machine was deleted, updated or suspected although nothing called for that.
     Needless,
     ForeignPlan,
     /// The desired state was not reached.
@@ -82,6 +82,9 @@ impl World {
                     Broken::Hook,
                 )
             }),
+            Step::RecordDangling(name) => {
+                require(node(name).is_none_or(Node::has_had_host), Broken::Needless)
+            }
             Step::RemoveFinalizer => {
                 require(self.count(|node| node.machine.is_some()) == 0, Broken::Finalizer)
             }
@@ -114,7 +117,9 @@ impl World {
                 .machine
                 .is_some_and(|it| it.unhealthy_since.is_none_or(|at| self.now - at >= LOST_AFTER.as_secs()));
         require(
-            is_lost || node.machine.is_some_and(|it| it.mark.is_some() || it.host_gone),
+            is_lost
+                || self.gives_up(node)
+                || node.machine.is_some_and(|it| it.mark.is_some() || it.host_gone),
             Broken::Needless,
         )?;
         let staying = self.count(|node| node.runs() && node.is_active());

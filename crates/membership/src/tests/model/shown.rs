@@ -8,7 +8,7 @@ use k0s::{
 
 use super::autopilot::Plan;
 use super::world::{Host, Node, Strategy, World};
-use crate::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Storage};
+use crate::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Mark, Storage};
 
 pub const LOST_AFTER: SignedDuration = SignedDuration::from_mins(2);
 
@@ -76,6 +76,11 @@ impl World {
         }
     }
 
+    /// The control plane marks a Machine that gets no host.
+    pub fn gives_up(&self, node: &Node) -> bool {
+        node.host == Host::Refused && self.spec.replaces_lost_hosts && self.initialized
+    }
+
     fn machine(&self, node: &Node) -> Option<MachineFact> {
         let machine = node.machine?;
         Some(MachineFact {
@@ -85,7 +90,7 @@ impl World {
             hook: machine.hook,
             record: machine.record,
             join_timeout: crate::JOIN_TIMEOUT,
-            can_join: node.host != Host::Waiting,
+            can_join: node.has_had_host(),
             addresses: Vec::new(),
             level: self.level,
             node_unready: false,
@@ -97,7 +102,7 @@ impl World {
             host_gone: machine.host_gone,
             host_stops: false,
             unhealthy_since: machine.unhealthy_since.map(time),
-            mark: machine.mark,
+            mark: machine.mark.or(self.gives_up(node).then_some(Mark::Failed(time(self.now)))),
             skip_remediation: false,
             replaces: machine.replaces,
             delete_first: false,

@@ -22,6 +22,8 @@ pub enum Etcd {
 pub enum Host {
     /// There is no bootstrap data yet.
     Waiting,
+    /// Its provider fails to create it, and says so.
+    Refused,
     Running,
     /// k0s was killed, and its etcd runs on.
     OnlyEtcd,
@@ -50,6 +52,8 @@ pub struct Spec {
     pub strategy: Strategy,
     pub paused: bool,
     pub replaces_lost_hosts: bool,
+    /// No host is created for Machines with these arguments, which stand for a template with a typing error.
+    pub mistyped: Option<u8>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -103,6 +107,10 @@ impl Node {
 
     pub fn runs(&self) -> bool {
         self.etcd == Etcd::Voter && self.host == Host::Running
+    }
+
+    pub fn has_had_host(&self) -> bool {
+        !matches!(self.host, Host::Waiting | Host::Refused)
     }
 
     pub fn is_active(&self) -> bool {
@@ -159,6 +167,8 @@ pub struct World {
     pub dangling: Vec<String>,
     pub retry_join: bool,
     pub partitioned: bool,
+    /// No host is created for now.
+    pub sold_out: bool,
     /// When the manager could last reach the cluster.
     pub answered: i64,
     pub deleting: bool,
@@ -180,6 +190,7 @@ impl World {
                 strategy: Strategy::InPlace,
                 paused: false,
                 replaces_lost_hosts: false,
+                mistyped: None,
             },
             generation: 0,
             plan: None,
@@ -192,6 +203,7 @@ impl World {
             dangling: Vec::new(),
             retry_join: false,
             partitioned: false,
+            sold_out: false,
             answered: 1000,
             deleting: false,
             gone: false,
@@ -306,13 +318,19 @@ impl World {
         let tolerates =
             || self.level == LeaveLevel::L2 && self.count(Node::serves) >= quorum(self.voters() + 1);
         let node = &self.nodes[at];
+        let refuses =
+            self.sold_out || node.machine.is_some_and(|it| Some(it.arguments) == self.spec.mistyped);
         match (node.host, node.etcd) {
             (Host::Waiting, _) if node.is_active() => {
                 let founder =
                     !self.initialized && *self.init_lock.get_or_insert(node.name.clone()) == node.name;
                 if founder || self.initialized {
-                    (self.nodes[at].host, self.nodes[at].founder) = (Host::Running, founder);
+                    let host = if refuses { Host::Refused } else { Host::Running };
+                    (self.nodes[at].host, self.nodes[at].founder) = (host, founder);
                 }
+            }
+            (Host::Refused, _) if !refuses && node.machine.is_some_and(|it| it.hook) => {
+                self.nodes[at].host = Host::Running;
             }
             (Host::Running, Etcd::Stranger) if !node.founder => {
                 let accepted = (accepts() && self.count(Node::serves) == self.voters()) || tolerates();
