@@ -12,8 +12,8 @@ use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
 use crate::rules::repair::{self, Repair};
 use crate::rules::{
-    adoption, components, endpoint, keyring, objects, recovery, refused, restore, tunnel, update_checks,
-    version,
+    adoption, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restore, tunnel,
+    update_checks, version,
 };
 
 /// What is done next.
@@ -34,6 +34,10 @@ pub enum Step<'a> {
     TakeOver,
     /// Record the number of controllers that a repair restores, or remove that record.
     RecordSize(Option<usize>),
+    /// Remove the record that this Machine can join.
+    ForgetJoin(&'a Machine),
+    /// Write this record of failure domains.
+    AvoidDomains(String),
     Members(membership::Step),
     Wait(Reason, String),
 }
@@ -47,8 +51,9 @@ pub enum Step<'a> {
 /// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
 ///    being restored: follow `recovery`. A new cluster has no CAs: generate them. The keyring is due for a step:
 ///    write it.
-/// 6. A controller is lost, and no Machine can be made from the spec: follow `repair`.
-/// 7. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
+/// 6. A Machine has got no host: record what follows for its join (`hosts`) and for its successor (`placement`).
+/// 7. A controller is lost, and no Machine can be made from the spec: follow `repair`.
+/// 8. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent,
 ///    or while the hosts may have the only copies of the keyring. An update in place waits for the surveys of the hosts.
 ///    A rollout waits for the components of its new controllers.
@@ -95,7 +100,7 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     {
         return Step::WriteKeyring(change);
     }
-    if let Some(step) = repair(observed, facts) {
+    if let Some(step) = without_host(observed, facts).or_else(|| repair(observed, facts)) {
         return step;
     }
     let step = match components::unless_halted(observed, facts, membership::decide(facts)) {
@@ -128,6 +133,13 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         .or_else(|| endpoint::obstacle(observed, &step))
         .or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
     obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
+}
+
+fn without_host<'a>(observed: &'a Observed, facts: &Facts) -> Option<Step<'a>> {
+    hosts::is_not_joining(observed)
+        .map(|machine| Step::ForgetJoin(&machine.object))
+        .or_else(|| hosts::doubt(observed, facts).map(Step::Members))
+        .or_else(|| placement::failure(observed, facts).map(Step::AvoidDomains))
 }
 
 fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {

@@ -84,6 +84,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
              if nobody needs that data, replace the Cluster with a new one"
                 .to_owned(),
         ),
+        Cause::Joining(name) if let Some(why) = without_host(observed, name) => (reasons::HOST_NOT_CREATED, why),
         Cause::Joining(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::WAITING_FOR_JOIN, why),
         Cause::NeverJoined(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::NEVER_JOINED, why),
         Cause::Joining(name) => {
@@ -307,6 +308,16 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
 fn differences(observed: &Observed, name: &str) -> String {
     let mut all = observed.machines.iter().zip(up_to_date::compare(observed));
     all.find(|(it, _)| it.name() == name).map(|(_, found)| found.differences().join("; ")).unwrap_or_default()
+}
+
+fn without_host(observed: &Observed, name: &str) -> Option<String> {
+    let machine = observed.machine(name)?;
+    let (why, domain) = (machine.refusal()?, machine.object.spec.failure_domain.as_ref());
+    Some(format!(
+        "the provider has failed to create a host for Machine {name}{}: {why}; if its template is wrong, refer to a \
+         corrected one in spec.machineTemplate",
+        domain.map(|domain| format!(" in failure domain {domain}")).unwrap_or_default()
+    ))
 }
 
 /// A first controller that may have started gets its time to join, although the user may have corrected what keeps it

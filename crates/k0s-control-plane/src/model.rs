@@ -10,6 +10,7 @@ mod machine;
 mod observed;
 pub mod patch;
 pub mod recovery;
+mod refusal;
 pub mod tunnel;
 
 pub use action::Action;

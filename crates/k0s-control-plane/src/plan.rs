@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::decide::{Step, decide};
 use crate::model::annotations::{
-    CREATING, DANGLING, JOINING_SINCE, REPAIR_TO, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
+    CREATING, DANGLING, FAILED_DOMAINS, JOINING_SINCE, REPAIR_TO, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
 };
 use crate::model::patch::{annotate, id, if_unchanged, record};
 use crate::model::recovery::Action::HandOver;
@@ -45,6 +45,8 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         Step::RecordSize(size) => {
             vec![record(observed, &json!({ REPAIR_TO: size.map(|it| it.to_string()) }))]
         }
+        Step::ForgetJoin(machine) => vec![annotate(machine, &json!({ JOINING_SINCE: null }))],
+        Step::AvoidDomains(text) => vec![record(observed, &json!({ FAILED_DOMAINS: text }))],
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::WriteKeyring(change) => {
             plan.events.extend(keyring::backup_warning(observed, *change));
@@ -200,7 +202,10 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         }
         Step::RecordJoining(name) => vec![annotate(machine(name)?, &json!({ JOINING_SINCE: now }))],
         Step::RecordJoined(name) => {
-            vec![annotate(machine(name)?, &json!({ JOINED_AT: now, JOINING_SINCE: null }))]
+            let end =
+                recorded.get(FAILED_DOMAINS).map(|_| record(observed, &json!({ FAILED_DOMAINS: null })));
+            let joined = annotate(machine(name)?, &json!({ JOINED_AT: now, JOINING_SINCE: null }));
+            end.into_iter().chain([joined]).collect()
         }
         Step::RecordLeft(name) => {
             let at_shutdown = (facts.storage == membership::Storage::EtcdWithoutMembers).then_some("true");

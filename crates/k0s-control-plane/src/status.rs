@@ -11,7 +11,8 @@ use api::control_plane::LastRemediation;
 use api::hosted::{ControlPlaneInitialization, DynamicConfigStatus};
 use api::reasons::cluster::secrets_encrypted as encrypted;
 use api::reasons::k0s_control_plane::{
-    certificates_available, events, k0s_config_synced, reconciled, remediating, restoring, tunnel_ready,
+    certificates_available, controllers_spread, events, k0s_config_synced, reconciled, remediating,
+    restoring, tunnel_ready,
 };
 use api::shared::VersionCount;
 use cluster_api::Reason;
@@ -55,8 +56,10 @@ const NORMAL: [Reason; 17] = [
 ];
 
 /// Reasons of Reconciled that a healthy cluster can have for some seconds: while a load balancer still leads to a
-/// controller that has left, while an election delays leases, or until the watches show a new member.
-const PASSING: [Reason; 5] = [
+/// controller that has left, while an election delays leases, until the watches show a new member, or until a provider
+/// tries again.
+const PASSING: [Reason; 6] = [
+    reconciled::HOST_NOT_CREATED,
     reconciled::CONTROLLER_UNHEALTHY,
     reconciled::CONNECTION_DOWN,
     reconciled::NEW_ENDPOINT_UNREACHABLE,
@@ -185,6 +188,7 @@ impl Report<'_> {
             k0s_config_synced::TYPE | remediating::TYPE if !condition.message.is_empty() => {
                 Some(Event::of(condition, true))
             }
+            controllers_spread::TYPE if !condition.message.is_empty() => Some(Event::if_lasting(condition)),
             restoring::TYPE => Some(Event::of(condition, condition.reason == restoring::REFUSED.name)),
             encrypted::TYPE => {
                 let needs_user = [encrypted::KEYS_UNUSABLE, encrypted::REWRITE_FAILED];

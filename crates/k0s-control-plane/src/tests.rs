@@ -6,6 +6,7 @@ mod changes;
 mod components;
 mod content;
 mod endpoint;
+mod hosts;
 mod layers;
 mod leaving;
 mod providers;

@@ -109,6 +109,11 @@ reasons! {
             next: "The controller goes on when that has ended.",
             remedy: "",
         }
+        HOST_NOT_CREATED "HostNotCreated" {
+            meaning: "The infrastructure provider has failed to create the host of a new controller.",
+            next: "The provider tries again. With spec.remediation.lostNodeTimeoutSeconds, the Machine is replaced unless it is the first.",
+            remedy: "Remove the cause that the message names, or refer to a corrected template in spec.machineTemplate.",
+        }
         NEVER_JOINED "NeverJoined" {
             meaning: "A controller has not joined within spec.remediation.joinTimeoutSeconds, by default 20 minutes.",
             next: "The controller waits.",
@@ -405,6 +410,21 @@ reasons! {
             meaning: "The message names Machines and how they differ.",
             next: "The controller goes on as the condition Reconciled says.",
             remedy: "",
+        }
+    }
+
+    condition controllers_spread "ControllersSpread" {
+        tells: "Whether the controllers are spread evenly over the Cluster's failure domains, if it has several.",
+
+        SPREAD "Spread" {
+            meaning: "No failure domain has two controllers more than another.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        UNEVENLY_SPREAD "UnevenlySpread" {
+            meaning: "A failure domain has at least two controllers more than another, as after an outage.",
+            next: "No Machine moves by itself.",
+            remedy: "Once the emptier domain can provide a host, delete the Machine that the message names.",
         }
     }
 

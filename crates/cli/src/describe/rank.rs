@@ -59,6 +59,7 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
             "RewriteFailed",
             "NodeAddress",
             "QuorumInOnePlace",
+            "UnevenlySpread",
             "AlmostFull",
             "Insecure",
             "NotUpToDate",

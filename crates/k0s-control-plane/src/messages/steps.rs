@@ -35,6 +35,8 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         Step::Members(Members::Create(_)) if let Some(Ok(original)) = &observed.original => {
             format!("creating a copy of Machine {}, because the spec is not followed", original.machine)
         }
+        Step::ForgetJoin(machine) => return of_cause(observed, &Cause::Joining(machine.name_any())),
+        Step::AvoidDomains(_) => "recording a failure domain that has provided no host".to_owned(),
         Step::GenerateCas => "generating the CAs".to_owned(),
         Step::WriteKeyring(_) => {
             format!("writing Secret {}", encryption::secret_name(observed.cluster_name()))
@@ -132,6 +134,9 @@ pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
         Trouble::NeverJoined => format!("it has not joined within {}", join_time(observed)),
         Trouble::HostGone => "its infrastructure machine was deleted".to_owned(),
         Trouble::Lost => "it has not worked for spec.remediation.lostNodeTimeoutSeconds".to_owned(),
+        Trouble::HealthCheck if observed.machine(name).is_some_and(|it| it.mark().is_none()) => {
+            "its provider has failed to create a host".to_owned()
+        }
         Trouble::HealthCheck => {
             let check =
                 observed.machine(name).and_then(|it| find(it.object.conditions(), HEALTH_CHECK_SUCCEEDED));

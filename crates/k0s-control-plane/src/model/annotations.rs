@@ -12,6 +12,8 @@ use serde_json::{Value, json};
 pub const CREATING: &str = "k0smotron.io/creating";
 /// On the control plane: `<name>=<address>,...` of Machines that were released without having joined.
 pub const DANGLING: &str = "k0smotron.io/dangling";
+/// On the control plane: the failure domains in which a missing member has got no host, as JSON. The next join ends it.
+pub const FAILED_DOMAINS: &str = "k0smotron.io/failed-domains";
 /// On the control plane: the number of controllers that a repair restores while the spec is unusable.
 pub const REPAIR_TO: &str = "k0smotron.io/repair-to";
 /// On the control plane, by users: a new value confirms that those have left no member in etcd.

@@ -17,7 +17,7 @@ use kube::ResourceExt;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value};
 
-use super::{KIND, annotations};
+use super::{KIND, annotations, refusal};
 
 /// What matters of a K0sControllerConfig.
 #[derive(Clone)]
@@ -37,6 +37,10 @@ pub struct Config {
 #[derive(Clone, Default)]
 pub struct Infrastructure {
     pub addresses: Vec<MachineAddress>,
+    /// It has a provider ID or an address, or is provisioned.
+    pub shows_host: bool,
+    /// Why its provider has failed to create the host.
+    pub refusal: Option<String>,
     /// Its status was written after the deletion of its Machine.
     pub knows_of_deletion: bool,
     /// A RemoteMachine is running the bootstrap commands.
@@ -105,6 +109,8 @@ pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
     let bootstrapped = ["finishTime", "startTime"].iter().find_map(|key| run[key].as_str()?.parse().ok());
     Ok(Infrastructure {
         addresses,
+        shows_host: refusal::shows_host(&object.data),
+        refusal: refusal::of(&object).map(one_line),
         knows_of_deletion,
         bootstrapping,
         bootstrapped,
@@ -117,13 +123,16 @@ pub fn template(object: DynamicObject) -> anyhow::Result<Value> {
 }
 
 fn problem(object: &DynamicObject) -> Option<String> {
-    /// Several of these are quoted in one message.
-    const LONGEST: usize = 600;
     let message = |type_: &str, bad: &str| {
         let found = contract::condition(&object.data, type_).filter(|it| it["status"] == bad)?;
         found["message"].as_str().filter(|message| !message.is_empty())
     };
-    let message = message("Deleting", "True").or_else(|| message("Ready", "False"))?;
-    // Summaries are bulleted lists, and a column of kubectl shows only one line.
-    Some(message.trim_start_matches("* ").replace("\n* ", "; ").chars().take(LONGEST).collect())
+    message("Deleting", "True").or_else(|| message("Ready", "False")).map(one_line)
+}
+
+/// Summaries are bulleted lists, and a column of kubectl shows only one line.
+fn one_line(message: &str) -> String {
+    /// Several of these are quoted in one message.
+    const LONGEST: usize = 600;
+    message.trim_start_matches("* ").replace("\n* ", "; ").chars().take(LONGEST).collect()
 }

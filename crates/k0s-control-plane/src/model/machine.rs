@@ -167,6 +167,20 @@ impl OwnMachine {
         self.object.data_secret_name().is_some() && !without_host
     }
 
+    /// Nothing shows that another provider has ever had a host for it. That alone does not prove that there is none.
+    pub fn shows_no_host(&self) -> bool {
+        !self.is_remote()
+            && matches!(self.record(), Record::None | Record::Joining(_))
+            && self.object.spec.provider_id.is_none()
+            && self.addresses().next().is_none()
+            && self.infrastructure.as_ref().is_some_and(|it| !it.fact.shows_host)
+    }
+
+    /// Why its provider has failed to create a host (I-41).
+    pub fn refusal(&self) -> Option<&str> {
+        self.infrastructure.as_ref()?.fact.refusal.as_deref().filter(|_| self.shows_no_host())
+    }
+
     /// Its RemoteMachine has not touched the host, and will not because the Machine is deleted.
     pub fn will_not_start(&self) -> bool {
         let confirmed = self.infrastructure.as_ref().is_some_and(|it| it.fact.knows_of_deletion);

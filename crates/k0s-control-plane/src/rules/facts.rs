@@ -10,7 +10,7 @@ use jiff::SignedDuration;
 use k0s::{Feature, LeaveLevel};
 use kube::ResourceExt;
 use membership::{
-    Cause, Creating, Deletion, Facts, JOIN_TIMEOUT, Limits, MachineFact, Record, Storage, Strategy,
+    Cause, Creating, Deletion, Facts, JOIN_TIMEOUT, Limits, MachineFact, Mark, Record, Storage, Strategy,
 };
 
 use crate::model::annotations::{
@@ -18,7 +18,7 @@ use crate::model::annotations::{
 };
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::up_to_date::Comparison;
-use crate::rules::{certificates, endpoint, in_place, obstacles, refused, up_to_date};
+use crate::rules::{certificates, endpoint, hosts, in_place, obstacles, refused, up_to_date};
 
 /// The default of `minHealthyPeriodSeconds`, as in KubeadmControlPlane.
 const MIN_HEALTHY: SignedDuration = SignedDuration::from_hours(1);
@@ -172,7 +172,7 @@ impl Observed {
                 record => record,
             },
             join_timeout: self.join_timeout(),
-            can_join: machine.can_join(),
+            can_join: machine.can_join() && machine.refusal().is_none(),
             addresses: addresses
                 .map(str::to_owned)
                 .chain(machine.adopted().and_then(|it| it.member))
@@ -191,7 +191,9 @@ impl Observed {
             host_gone: machine.is_host_gone(),
             host_stops: machine.is_host_gone() && !machine.is_remote(),
             unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),
-            mark: machine.mark(),
+            mark: machine
+                .mark()
+                .or(hosts::given_up_at(self, machine).filter(|at| *at <= self.now).map(Mark::Failed)),
             skip_remediation: machine.has(ANNOTATION_SKIP_REMEDIATION),
             replaces: annotations::remediation(object.annotations(), ANNOTATION_REMEDIATION_FOR),
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),

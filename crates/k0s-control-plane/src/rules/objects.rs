@@ -25,7 +25,7 @@ use crate::model::annotations::{
     AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL,
 };
 use crate::model::{Action, Observed, WORKER_ENABLED, annotations};
-use crate::rules::{content, label, machine_template, refused, server_files, tunnel, up_to_date};
+use crate::rules::{content, label, machine_template, placement, refused, server_files, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -97,7 +97,7 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
         infrastructure_ref: reference(&clone_kind),
         version,
         provider_id: None,
-        failure_domain: failure_domain(observed.cluster.as_ref()?, facts),
+        failure_domain: placement::next_domain(observed, facts),
         deletion: settings.deletion,
         readiness_gates: settings.readiness_gates,
         taints: settings.taints,
@@ -197,12 +197,4 @@ pub fn label_value(name: &str) -> String {
     let hash =
         name.bytes().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
     format!("hash_{}_z", base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(hash.to_be_bytes()))
-}
-
-/// The one with the fewest Machines that will stay.
-fn failure_domain(cluster: &Cluster, facts: &Facts) -> Option<String> {
-    cluster.control_plane_failure_domains().into_iter().min_by_key(|domain| {
-        let there = facts.active().filter(|it| it.failure_domain.as_ref() == Some(domain));
-        (there.clone().filter(|it| !it.outdated).count(), there.count(), domain.clone())
-    })
 }

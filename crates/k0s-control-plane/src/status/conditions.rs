@@ -16,7 +16,7 @@ use crate::model::OwnMachine;
 use crate::rules::components::Verdicts;
 use crate::rules::outage::why_unknown;
 use crate::rules::{
-    adoption, endpoint, keyring, late_endpoint, ranges, recovery, refused, tunnel, up_to_date,
+    adoption, endpoint, keyring, late_endpoint, placement, ranges, recovery, refused, tunnel, up_to_date,
 };
 use crate::upkeep;
 
@@ -86,6 +86,7 @@ impl Report<'_> {
             self.remediating(&step),
             Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
         ]);
+        all.extend(placement::condition(observed, facts));
         let restoring = observed.cluster.as_ref().map(|_| recovery::decide(observed, facts));
         all.extend(restoring.and_then(|step| restoring::condition(observed, &step)));
         all.extend(observed.recovery.backup_ready.clone());

@@ -42,6 +42,15 @@ fn records_on_a_control_plane() {
 }
 
 #[test]
+fn the_record_of_failed_domains() {
+    let mut observed = super::with_controllers(0);
+    let sample = r#"{"generation":1,"machine":"m","domains":["a"]}"#;
+    let all = from_value(json!({"k0smotron.io/failed-domains": sample})).unwrap();
+    std::sync::Arc::make_mut(&mut observed.object).metadata.annotations = all;
+    assert_eq!(crate::rules::placement::next_domain(&observed, &observed.facts()).as_deref(), Some("b"));
+}
+
+#[test]
 fn records_on_a_machine() {
     for (sample, record) in [
         (json!({"k0smotron.io/joining-since": NOON}), Record::Joining(NOON.parse().unwrap())),

@@ -8,6 +8,7 @@ use serde_json::json;
 use testbed::ControlPlaneOnly;
 
 use crate::actor::State::{Gone, Joining, Voting};
+use crate::objects::condition;
 use crate::world::{World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -15,7 +16,25 @@ async fn a_control_plane_fits_other_providers() -> Result<()> {
     let server = api_server().await?;
     the_version_and_the_label_are_chosen_once(&server).await?;
     the_only_controller_is_replaced_although_the_load_balancer_has_dropped_it(&server).await?;
+    i43_the_command_in_the_condition_spreads_the_controllers(&server).await?;
     joiners_that_fail_their_health_check_are_replaced(&server).await
+}
+
+async fn i43_the_command_in_the_condition_spreads_the_controllers(server: &ControlPlaneOnly) -> Result<()> {
+    let status = |domains: &[&str]| {
+        let all: Vec<_> = domains.iter().map(|name| json!({"name": name, "controlPlane": true})).collect();
+        json!({"status": {"initialization": {"infrastructureProvisioned": true}, "failureDomains": all}})
+    };
+    let mut world = World::new(server, "zones", 3, "v1.36.3").await?;
+    world.objects.apply("Cluster", "c", status(&["b", "c"])).await?;
+    world.settles(3).await?;
+    world.objects.apply("Cluster", "c", status(&["a", "b", "c"])).await?;
+    let said = condition(&world.says("ControllersSpread", &["UnevenlySpread"]).await?, "ControllersSpread");
+    let command = said.split('`').nth(1).and_then(|it| it.strip_prefix("kubectl ")).unwrap();
+    world.kubectl(&format!("{command} --wait=false"))?;
+    world.until("a successor", |world, _| world.actor.hosts.len() == 4).await?;
+    assert_eq!(condition(&world.settles(3).await?, "ControllersSpread"), "Spread: ");
+    world.until_machine(3, "its domain", |it| it["spec"]["failureDomain"] == "a").await.map(drop)
 }
 
 async fn the_version_and_the_label_are_chosen_once(server: &ControlPlaneOnly) -> Result<()> {
