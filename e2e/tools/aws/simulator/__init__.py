@@ -2,5 +2,5 @@
 
 import os
 
-# moto reads this while it is imported. Its catalogue has over a thousand images, each with a volume and a snapshot.
+# Only the seeded image exists. This must be set before moto creates its backends.
 os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"

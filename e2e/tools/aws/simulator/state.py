@@ -3,6 +3,7 @@
 import base64
 import functools
 import gzip
+import zlib
 from collections import defaultdict
 from typing import Any
 
@@ -17,7 +18,10 @@ Json = dict[str, Any]
 @functools.lru_cache
 def user_data(encoded: str) -> Json:
     sent = base64.b64decode(encoded)
-    text = gzip.decompress(sent) if sent.startswith(b"\x1f\x8b") else sent
+    try:
+        text = gzip.decompress(sent)
+    except (OSError, EOFError, zlib.error):
+        text = sent
     return {"userData": text.decode(errors="replace"), "userDataBytes": len(sent)}
 
 
