@@ -91,7 +91,7 @@ pub fn hint(observed: &Observed, machine: &OwnMachine) -> Option<String> {
         ));
     }
     let host = observed.object.spec.k0s_config_spec.host();
-    (file(config).is_some() && (host.pre_installed_k0s || host.download_url.is_some())).then(|| {
+    (file(config).is_some() && (host.pre_installed_k0s || host.own_download_url().is_some())).then(|| {
         format!(
             "if the k0s on its host is older than {version}, correct spec.version and delete this Machine"
         )

@@ -10,8 +10,8 @@ use membership::{Facts, Step};
 use crate::model::annotations::JOINING_SINCE;
 use crate::model::{Observed, OwnMachine, annotations};
 
-/// Providers try again within a minute. Some show a failure until the next attempt has ended, which may be a slow one, so
-/// this doubles with each retry of a remediation.
+/// Providers try again within a minute. Some show a failure until the next attempt has ended, which may be a slow clone. So
+/// a Machine gets at least the time of a lost host, and that doubles with each retry of a remediation.
 const PATIENCE: SignedDuration = SignedDuration::from_mins(2);
 /// A provider that runs has noticed a deletion by then.
 const ANSWER: SignedDuration = SignedDuration::from_mins(1);
@@ -23,9 +23,9 @@ fn refused(observed: &Observed) -> impl Iterator<Item = &OwnMachine> {
 /// When it is replaced without a health check. A first controller is not: its successor would get the same host.
 pub fn given_up_at(observed: &Observed, machine: &OwnMachine) -> Option<Timestamp> {
     machine.refusal().filter(|_| observed.is_founded())?;
-    observed.object.spec.remediation.as_ref()?.lost_node_timeout_seconds?;
+    let lost_after = observed.object.spec.remediation.as_ref()?.lost_node_timeout_seconds?;
     let replaces = annotations::remediation(machine.object.annotations(), ANNOTATION_REMEDIATION_FOR);
-    let patience = PATIENCE.saturating_mul(2_i32.saturating_pow(replaces.map_or(0, |it| it.retries)));
+    let patience = PATIENCE.max(SignedDuration::from_secs(lost_after.into())).saturating_mul(2_i32.saturating_pow(replaces.map_or(0, |it| it.retries)));
     machine.created().checked_add(patience.min(observed.join_timeout())).ok()
 }
 

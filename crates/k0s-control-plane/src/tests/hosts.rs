@@ -46,7 +46,7 @@ impl Cloud {
 
     fn repairing(replicas: usize, domains: &str) -> Self {
         let mut cloud = Self::new(replicas, domains);
-        edit(&mut cloud.0, json!({"remediation": {"lostNodeTimeoutSeconds": 600}}));
+        edit(&mut cloud.0, json!({"remediation": {"lostNodeTimeoutSeconds": 60}}));
         cloud
     }
 
@@ -352,4 +352,12 @@ fn i43_placement_that_is_even_or_changing_is_no_fault() {
     let mut rolling = Cloud::new(3, "bcb");
     rolling.use_template("new");
     assert_eq!(rolling.spread(), None);
+}
+
+#[test]
+fn i42_a_provider_has_as_long_for_its_next_attempt_as_a_host_has_to_return() {
+    let mut cloud = Cloud::new(3, "bc");
+    edit(&mut cloud.0, json!({"remediation": {"lostNodeTimeoutSeconds": 600}}));
+    assert_eq!(cloud.report(refusal()).wait(9).domains(), "bca");
+    assert_eq!(cloud.wait(1).join().domains(), "bcAb");
 }
