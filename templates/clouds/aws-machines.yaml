@@ -12,6 +12,7 @@
 #   CONTROL_PLANE_MACHINE_COUNT     3, but `generate cluster` passes 1 unless you set it
 #   WORKER_MACHINE_COUNT            3, but `generate cluster` passes 0 unless you set it
 #   AWS_CONTROL_PLANE_MACHINE_TYPE  t3.large
+#   AWS_CONTROL_PLANE_PROFILE       that of the workers; a cloud controller manager needs more permissions
 #   AWS_NODE_MACHINE_TYPE           t3.large
 #   AWS_ROOT_VOLUME_GIB             40
 #   AWS_SSH_KEY_NAME                none
@@ -62,7 +63,6 @@ spec:
     # Not every k0s answers /readyz without credentials.
     healthCheckProtocol: TCP
     healthCheck: {intervalSeconds: 5, timeoutSeconds: 4, thresholdCount: 2, unhealthyThresholdCount: 2}
-    # The provider also opens these ports on the instances, for addresses of the VPC.
     additionalListeners:
     - port: 8132
       healthCheck: {intervalSeconds: 5, timeoutSeconds: 4, thresholdCount: 2, unhealthyThresholdCount: 2}
@@ -89,7 +89,18 @@ spec:
     vpc:
       cidrBlock: "${AWS_VPC_CIDR:=10.0.0.0/16}"
       availabilityZoneUsageLimit: 3
-    # The provider has its own rules for etcd and the kubelet.
+    # The provider opens the API, etcd and the kubelet on the instances, but not the ports of additional listeners.
+    additionalControlPlaneIngressRules:
+    - description: konnectivity
+      protocol: tcp
+      fromPort: 8132
+      toPort: 8132
+      sourceSecurityGroupRoles: [apiserver-lb]
+    - description: k0s join API
+      protocol: tcp
+      fromPort: 9443
+      toPort: 9443
+      sourceSecurityGroupRoles: [apiserver-lb, controlplane]
     cni:
       cniIngressRules:
       - description: VXLAN
@@ -144,7 +155,8 @@ spec:
   template:
     spec:
       instanceType: "${AWS_CONTROL_PLANE_MACHINE_TYPE:=t3.large}"
-      iamInstanceProfile: control-plane.cluster-api-provider-aws.sigs.k8s.io
+      # By default, the provider's profile for controllers has all of the provider's own permissions in the account.
+      iamInstanceProfile: "${AWS_CONTROL_PLANE_PROFILE:=nodes.cluster-api-provider-aws.sigs.k8s.io}"
       ami:
         id: "${AWS_AMI_ID}"
       rootVolume:

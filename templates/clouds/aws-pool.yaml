@@ -50,7 +50,7 @@ metadata:
 spec:
   minSize: 0
   maxSize: ${AWS_POOL_MAX_SIZE:=10}
-  # A new instance starts before an old one ends, and has five minutes to join.
+  # A new instance starts five minutes before an old one ends. AWS does not check that it has joined.
   refreshPreferences:
     minHealthyPercentage: 100
     maxHealthyPercentage: 110
