@@ -45,7 +45,15 @@ pub fn group_dir(group: Group) -> Result<PathBuf> {
         return Ok(dir.clone());
     }
     let mut hash = Sha256::new();
-    let own = ["coredns/main.go", "kubernetes/main.go", "compare/main.go", "cert-manager/main.go"];
+    let own = [
+        "coredns/main.go",
+        "kubernetes/main.go",
+        "compare/main.go",
+        "cert-manager/main.go",
+        "vcenter/inventory.go",
+        "vcenter/machines.go",
+        "vcenter/main.go",
+    ];
     for file in ["go.mod", "go.sum"].into_iter().chain(own) {
         let path = group.dir().join(file);
         match fs::read(&path) {

@@ -29,6 +29,8 @@ pub enum Group {
     Workloads,
     /// What platform teams run beside k0smotron: Flux, Velero, the Cluster API operator and cert-manager.
     Platform,
+    /// Infrastructure providers that run against simulators. They need an older Cluster API library than `Programs` has.
+    Clouds,
 }
 
 /// The folder of the groups.
@@ -37,7 +39,7 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Programs,
         Self::Etcdctl,
         Self::HostedEtcd,
@@ -52,6 +54,7 @@ impl Group {
         Self::Providers,
         Self::Workloads,
         Self::Platform,
+        Self::Clouds,
     ];
 
     pub fn of(tool: Tool) -> Self {
@@ -77,6 +80,9 @@ impl Group {
             | Tool::VeleroPluginForAws
             | Tool::ClusterApiOperator
             | Tool::CertManager => Self::Platform,
+            Tool::AwsProvider | Tool::KubeVirtProvider | Tool::VSphereProvider | Tool::Vcenter => {
+                Self::Clouds
+            }
             _ => Self::Programs,
         }
     }
@@ -97,6 +103,7 @@ impl Group {
             Self::Providers => "providers",
             Self::Workloads => "workloads",
             Self::Platform => "platform",
+            Self::Clouds => "clouds",
         }
     }
 
@@ -120,7 +127,11 @@ impl Group {
 
     /// More arguments of `go build`. Tests hardly run the cloud SDKs and other large libraries, so those are not optimised.
     pub fn compile_flags(self) -> impl Iterator<Item = String> {
-        let large = if self == Self::Platform { UNOPTIMISED } else { "" };
+        let large = match self {
+            Self::Platform => UNOPTIMISED,
+            Self::Clouds => "github.com/aws github.com/vmware github.com/openshift-online",
+            _ => "",
+        };
         large.split_whitespace().map(|path| format!("-gcflags={path}/...=-dwarf=false -N -l"))
     }
 
@@ -175,6 +186,9 @@ const IGNITION: &str = "github.com/coreos/ignition/v2";
 const GATEWAY_API: &str = "sigs.k8s.io/gateway-api";
 const KWOK: &str = "sigs.k8s.io/kwok";
 const NATS: &str = "github.com/nats-io/nats-server/v2";
+const AWS_PROVIDER: &str = "sigs.k8s.io/cluster-api-provider-aws/v2";
+const KUBEVIRT_PROVIDER: &str = "sigs.k8s.io/cluster-api-provider-kubevirt";
+const VSPHERE_PROVIDER: &str = "sigs.k8s.io/cluster-api-provider-vsphere";
 const KUBE_ROUTER: &str = "github.com/cloudnativelabs/kube-router/v2";
 
 /// The module that determines the version of a program, and the package of the program; `None` if it is not written
@@ -236,6 +250,10 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
             ("sigs.k8s.io/cluster-api-operator", Some("sigs.k8s.io/cluster-api-operator/cmd"))
         }
         Tool::CertManager => ("github.com/cert-manager/cert-manager", Some("./cert-manager")),
+        Tool::AwsProvider => (AWS_PROVIDER, Some(AWS_PROVIDER)),
+        Tool::KubeVirtProvider => (KUBEVIRT_PROVIDER, Some(KUBEVIRT_PROVIDER)),
+        Tool::VSphereProvider => (VSPHERE_PROVIDER, Some(VSPHERE_PROVIDER)),
+        Tool::Vcenter => ("github.com/vmware/govmomi", Some("./vcenter")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }
@@ -245,13 +263,11 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
     match files {
         Files::ClusterApi => (Group::Programs, CLUSTER_API, &["core/config", "metadata.yaml"]),
         Files::CertManager => (Group::CertManager, "github.com/cert-manager/cert-manager", &["deploy/crds"]),
-        Files::AwsProvider => (Group::Providers, "sigs.k8s.io/cluster-api-provider-aws/v2", &["config/crd"]),
+        Files::AwsProvider => (Group::Providers, AWS_PROVIDER, &["config/crd"]),
         Files::DockerProvider => {
             (Group::Providers, "sigs.k8s.io/cluster-api/test", &["infrastructure/docker/config"])
         }
-        Files::KubeVirtProvider => {
-            (Group::Providers, "sigs.k8s.io/cluster-api-provider-kubevirt", &["config/crd"])
-        }
+        Files::KubeVirtProvider => (Group::Providers, KUBEVIRT_PROVIDER, &["config/crd"]),
         Files::Metal3Provider => (
             Group::Providers,
             "github.com/metal3-io/cluster-api-provider-metal3",
@@ -260,15 +276,14 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
         Files::OpenStackProvider => {
             (Group::Providers, "sigs.k8s.io/cluster-api-provider-openstack", &["config/crd"])
         }
-        Files::VSphereProvider => {
-            (Group::Providers, "sigs.k8s.io/cluster-api-provider-vsphere", &["config/default/crd"])
-        }
+        Files::VSphereProvider => (Group::Providers, VSPHERE_PROVIDER, &["config/default/crd"]),
         Files::GatewayApi => (Group::GatewayApi, GATEWAY_API, &["config/crd/experimental"]),
         Files::GatewayApiOfTraefik => (Group::Traefik, GATEWAY_API, &["config/crd/experimental"]),
         Files::TestImages => {
             (Group::Workloads, KUBERNETES, &["test/images/agnhost/porter", "test/images/nautilus/html"])
         }
         Files::ConfigOf(tool) => (Group::of(tool), source(tool).0, &["config"]),
+        Files::ReleaseOf(tool) => (Group::of(tool), source(tool).0, &["config", "metadata.yaml"]),
         Files::Kwok => (Group::Kwok, KWOK, &["kustomize/stage"]),
     }
 }

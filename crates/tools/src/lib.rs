@@ -97,6 +97,12 @@ pub enum Tool {
     ClusterApiOperator,
     /// Its controllers and its CA injector in one program.
     CertManager,
+    /// The managers of infrastructure providers.
+    AwsProvider,
+    KubeVirtProvider,
+    VSphereProvider,
+    /// govmomi's simulator, with three zones.
+    Vcenter,
 }
 
 impl Tool {
@@ -178,6 +184,10 @@ impl Tool {
             Self::VeleroPluginForAws => "velero-plugin-for-aws",
             Self::ClusterApiOperator => "cluster-api-operator",
             Self::CertManager => "cert-manager",
+            Self::AwsProvider => "aws-provider",
+            Self::KubeVirtProvider => "kubevirt-provider",
+            Self::VSphereProvider => "vsphere-provider",
+            Self::Vcenter => "vcenter",
         }
     }
 }
@@ -211,6 +221,8 @@ pub enum Files {
     TestImages,
     /// The module of a program: `config/`.
     ConfigOf(Tool),
+    /// The module of a Cluster API provider: `config/` and `metadata.yaml`.
+    ReleaseOf(Tool),
 }
 
 /// The paths of tools.

@@ -76,6 +76,10 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::KubeRouter
         | Tool::Helm
         | Tool::Actionlint
+        | Tool::AwsProvider
+        | Tool::KubeVirtProvider
+        | Tool::VSphereProvider
+        | Tool::Vcenter
         | Tool::WorkloadCoredns
         | Tool::WorkloadKubeRouter
         | Tool::KubernetesTests

@@ -6,9 +6,9 @@ use futures::future::join_all;
 use crate::operations::{overlaps, soak};
 use crate::support::{TestRun, with_other_namespaces_left_alone};
 use crate::{
-    availability, catalogue, charts, databases, drill, dual_stack, hosting, jobs, kubernetes, machines,
-    mistakes, observed, old_etcd, one_address, platform, plug_in, private_images, recovery, security, sites,
-    trials, workers_in_pods,
+    availability, catalogue, charts, clouds, databases, drill, dual_stack, hosting, jobs, kubernetes,
+    machines, mistakes, observed, old_etcd, one_address, platform, plug_in, private_images, recovery,
+    security, sites, trials, workers_in_pods,
 };
 
 const STAGES: &str = include_str!("../../long-stages");
@@ -25,8 +25,10 @@ fn has_a_stage(name: &str) -> bool {
 }
 
 pub fn no_scenario_is_forgotten() -> Result<()> {
-    for name in
-        [&machines::LONG[..], &sites::LONG, &recovery::LONG, &platform::LONG, &platform::INSTALLERS].concat()
+    for name in [&machines::LONG[..], &sites::LONG, &recovery::LONG, &platform::LONG, &platform::INSTALLERS]
+        .concat()
+        .into_iter()
+        .chain(clouds::names())
     {
         ensure!(has_a_stage(name), "add the scenario {name} to e2e/long-stages");
     }
@@ -68,6 +70,7 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             "drill" => Box::pin(drill::run(run)).await,
             _ if name.starts_with(security::PREFIX) => Box::pin(security::scenario(run, name)).await,
             _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
+            _ if clouds::names().any(|it| it == *name) => Box::pin(clouds::scenario(run, name)).await,
             _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
             _ if platform::LONG.contains(name) => Box::pin(platform::scenario(run, name)).await,
             _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,

@@ -8,6 +8,7 @@
 mod availability;
 mod catalogue;
 mod charts;
+mod clouds;
 mod components;
 mod databases;
 mod docker;

@@ -17,6 +17,8 @@ const ROUTES: &str =
 
 const SNAPSHOTS: &str = "snapshots and restores; used in the long run, by the scenarios backups and restores";
 
+const POOLS: &str = "a MachinePool with a new version; used in the long run, by the scenario aws-pool";
+
 const JOBS: &str = "provisionJob; used in the long run, by the scenario jobs";
 
 /// Rights that this test does not use: mode and verb (`*` means any), group and resource, and what needs it.
@@ -69,6 +71,13 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "create",
         "/pods",
         "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",
+    ),
+    ("bootstrap", "delete", "/secrets", POOLS),
+    (
+        "bootstrap",
+        "get",
+        "infrastructure.cluster.x-k8s.io/*",
+        "data above 16 KiB; used in the long run, by the scenario aws-pool",
     ),
     ("infrastructure", "*", "batch/jobs", JOBS),
     ("infrastructure", "*", "/pods", JOBS),

@@ -153,6 +153,12 @@ pub async fn install(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
     Ok(())
 }
 
+/// Offers the core provider and these in the local repository, whose configuration is `clusterctl/clusterctl.yaml` in the
+/// cluster's folder.
+pub fn publish(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
+    Repository::write(cluster, providers).map(drop)
+}
+
 /// From then on, the agent of the test bed issues Certificates.
 pub async fn install_cert_manager_crds(cluster: &Cluster) -> Result<()> {
     let crds = tools::files(Files::CertManager)?.join("deploy/crds");
