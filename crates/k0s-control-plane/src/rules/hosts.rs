@@ -25,7 +25,9 @@ pub fn given_up_at(observed: &Observed, machine: &OwnMachine) -> Option<Timestam
     machine.refusal().filter(|_| observed.is_founded())?;
     let lost_after = observed.object.spec.remediation.as_ref()?.lost_node_timeout_seconds?;
     let replaces = annotations::remediation(machine.object.annotations(), ANNOTATION_REMEDIATION_FOR);
-    let patience = PATIENCE.max(SignedDuration::from_secs(lost_after.into())).saturating_mul(2_i32.saturating_pow(replaces.map_or(0, |it| it.retries)));
+    let patience = PATIENCE
+        .max(SignedDuration::from_secs(lost_after.into()))
+        .saturating_mul(2_i32.saturating_pow(replaces.map_or(0, |it| it.retries)));
     machine.created().checked_add(patience.min(observed.join_timeout())).ok()
 }
 

@@ -70,10 +70,14 @@ impl Report<'_> {
             let one = self.members.as_ref().and_then(|members| members.named(&machine.name));
             let Some(trouble) = trouble(self.facts, machine, one) else { continue };
             let (name, Deferral { for_good, why }) = (&machine.name, self.deferral(machine));
-            lines.push(format!(
-                "Machine {name} is to be replaced, because {}: {why}",
-                of_trouble(self.observed, name, trouble)
-            ));
+            let cause = of_trouble(self.observed, name, trouble);
+            // The step that deletes it gives the cause itself.
+            let is_said = why.contains(name.as_str()) && why.contains(&cause);
+            lines.push(if is_said {
+                why
+            } else {
+                format!("Machine {name} is to be replaced, because {cause}: {why}")
+            });
             goes_on |= !for_good;
         }
         let reason = match (goes_on, lines.is_empty()) {

@@ -289,6 +289,8 @@ fn a_slow_host_gets_the_time_that_the_spec_allows() {
         plan(&joining(with_spec(2, spec), minutes))
     };
     assert_eq!(after(20, None).message, "deleting Machine m1, because it has not joined within 20 minutes");
+    let remediating = after(20, None).conditions.into_iter().find(|it| it.type_ == "Remediating").unwrap();
+    assert_eq!(remediating.message, after(20, None).message);
     let waiting = after(59, Some(3600));
     assert_eq!(
         (waiting.step, waiting.next),
