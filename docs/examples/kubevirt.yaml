@@ -2,7 +2,7 @@
 # KubeVirt with the Containerized Data Importer, the KubeVirt provider, and Services of type LoadBalancer that its pods
 # can reach. Set the image.
 #
-# Checked against the CRDs of the KubeVirt provider 0.11.2; not run in a cloud.
+# Tested with the KubeVirt provider 0.11.2, but without KubeVirt itself; not run in a cloud.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:

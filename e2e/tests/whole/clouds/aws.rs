@@ -4,7 +4,6 @@ use anyhow::{Context, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use e2e::demo::condition;
 use e2e::k0s::K0s;
-use e2e::topology;
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 
@@ -51,34 +50,28 @@ impl InCloud<'_> {
             .await?;
         ensure!(self.state().await?.instances.is_empty(), "the cloud has accepted the data");
         self.log("without compression, a warning names uncompressedUserData");
-        self.delete_without_writer().await?;
-        self.shell("kubectl delete awsmachinetemplates --all").await
+        self.delete_without_writer().await
     }
 
     pub(super) async fn a_tunnel_and_a_file_fit_into_the_user_data(&self) -> Result<()> {
         let content = random_base64()?;
         self.run.bed.cluster.import(&e2e::images::tunnel_server()?)?;
-        self.apply(&self.run.bed.k0s, 1, 0, |object| add_a_tunnel_and_a_file(object, &content)).await?;
-        let first = within(10, "the first controller boots", async || {
-            self.hosts.instances().pop().context("none runs")
-        })
-        .await?;
-        let host = self.hosts.of(&first)?;
-        host.import_image(&e2e::images::tunnel_client()?).await?;
-        self.until_it_is_created(&self.run.bed.k0s, 1, 0).await?;
-        ensure!(host.read_file(FILE).await? == content, "the host has another file");
+        self.hosts.images.borrow_mut().push(e2e::images::tunnel_client()?);
+        self.apply(&self.previous, 1, 0, |object| add_a_tunnel_and_a_file(object, &content)).await?;
+        self.until_it_is_created(&self.previous, 1, 0).await?;
+        let first = self.hosts.instances().pop().context("no instance runs")?;
+        ensure!(self.hosts.of(&first)?.read_file(FILE).await? == content, "the host has another file");
         let (plain, sent) = (first.user_data.len(), first.user_data_bytes.context("the size is not known")?);
         self.log(&format!("the first controller's {plain} bytes of user data were sent as {sent}"));
         Ok(())
     }
 
-    /// The pool begins a minor version behind the control plane, and ends with its next build.
+    /// The first new version is the next minor version, and the second is its next build. A tunnel would block the move.
     pub(super) async fn a_pool_follows_its_version_also_after_a_move(&self) -> Result<()> {
-        let _advice = self.run.provokes(NAME, ANY);
-        self.set("KUBERNETES_VERSION", topology::kubernetes(&self.previous));
         self.set("WORKER_MACHINE_COUNT", "1");
         self.follow_guide("Add a machine pool").await?;
         self.until_the_pool_runs(&self.previous).await?;
+        self.shell(&self.for_controllers("Upgrade a cluster on machines")?).await?;
         self.follow_guide("Upgrade a machine pool").await?;
         let before = self.until_the_pool_runs(&self.run.bed.k0s).await?;
 

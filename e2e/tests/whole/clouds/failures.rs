@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::state::{CONTROLLERS, WORKERS, within};
 use super::{Cloud, InCloud, NAME};
-use crate::support::{CONTROL_PLANE, manual, name};
+use crate::support::{CONTROL_PLANE, name};
 use crate::warnings::ANY;
 
 /// From a correction to the next Machine.
@@ -49,8 +49,7 @@ impl InCloud<'_> {
 
     /// The guide's commands make each copy of the controllers' template.
     pub(super) async fn a_rollout_with_a_typo_goes_on_when_it_is_corrected(&self) -> Result<()> {
-        let commands = manual::blocks(&self.guide(), "Correct an image", "sh run")?;
-        let commands = commands.split("kubectl patch machinedeployment").next().unwrap_or_default();
+        let commands = self.for_controllers("Correct an image")?;
         let copy = |suffix: &str| commands.replace("-2}", &format!("-{suffix}}}"));
         let (with_typo, corrected) = if self.cloud == Cloud::Aws {
             let both = "value: '$AWS_AMI_ID'}, {op: replace, path: /spec/template/spec/instanceType, value: t3.lage}";

@@ -84,8 +84,18 @@ impl InCloud<'_> {
         Ok(())
     }
 
-    pub(super) fn guide(&self) -> String {
+    fn guide(&self) -> String {
         format!("docs/{}.md", self.cloud.name())
+    }
+
+    /// The commands under a heading, without those at their end that change the workers.
+    pub(super) fn for_controllers(&self, heading: &str) -> Result<String> {
+        let commands = manual::blocks(&self.guide(), heading, "sh run")?;
+        Ok(commands
+            .split_once("kubectl patch machinedeployment")
+            .context("they change no workers")?
+            .0
+            .to_owned())
     }
 
     /// Runs the commands under a heading.

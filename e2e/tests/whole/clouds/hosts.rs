@@ -27,6 +27,8 @@ pub struct Hosts {
     options: MachineOptions,
     /// The versions of k0s for whose pods a host needs images.
     versions: Vec<K0s>,
+    /// Further images for the hosts that boot from now on.
+    pub images: RefCell<Vec<PathBuf>>,
     /// By the ID of the instance.
     running: RefCell<BTreeMap<String, Instance>>,
     registered: RefCell<BTreeSet<(u16, Ipv4Addr)>>,
@@ -58,6 +60,7 @@ impl Hosts {
             network,
             options,
             versions,
+            images: RefCell::default(),
             running: RefCell::default(),
             registered: RefCell::default(),
         })
@@ -150,7 +153,11 @@ impl Hosts {
     }
 
     async fn import(&self, instance: Instance) -> Result<()> {
+        let images = self.images.borrow().clone();
         let import = async {
+            for image in images {
+                self.of(&instance)?.import_image(&image).await?;
+            }
             for k0s in &self.versions {
                 e2e::machines::import_images(&self.of(&instance)?, k0s).await?;
             }

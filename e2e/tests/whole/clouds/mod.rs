@@ -35,7 +35,7 @@ const SCENARIOS: [(&str, &str); 8] = [
     ("aws-hosted", "create-previous,scale,upgrade,terminate-worker,delete"),
     ("aws-machines", "create-previous,scale,upgrade,terminate-controller,terminate-worker,delete"),
     ("aws-zones", "create-with-typo,zone,replace,rollout-with-typo,delete"),
-    ("aws-pool", "too-large,create-large,pool,delete"),
+    ("aws-pool", "too-large,create-large,delete,create-alone,pool,delete"),
     ("kubevirt-hosted", "example,delete-example"),
 ];
 
@@ -139,6 +139,7 @@ impl InCloud<'_> {
         match step {
             "create-previous" => self.create(&self.previous, 1, 1).await,
             "create-with-typo" => self.a_cluster_with_a_mistyped_image_comes_up_when_it_is_corrected().await,
+            "create-alone" => self.create(&self.previous, 1, 0).await,
             "scale" => self.scale().await,
             "upgrade" => self.upgrade().await,
             "replace" => self.a_deleted_controller_interrupts_no_client().await,
