@@ -186,7 +186,7 @@ pub fn adapt_to_hosts(object: &mut Value, k0s: &K0s) -> Result<()> {
         }
         Some("K0sWorkerConfig") => append(&mut object["spec"]["args"], &WORKER_ARGS),
         Some("K0sWorkerConfigTemplate") => {
-            append(&mut object["spec"]["template"]["spec"]["args"], &WORKER_ARGS)
+            append(&mut object["spec"]["template"]["spec"]["args"], &WORKER_ARGS);
         }
         Some("Cluster") if object["spec"]["topology"].is_object() => {
             k0s::merge(topology::variable(object, "k0sConfig"), config);
