@@ -53,13 +53,13 @@ fn config_differs(owner: &OwnerFacts, wanted: &str, own: &str) -> String {
     )
 }
 
-/// The hosts of a pool have other numbers during each of its rollouts.
+/// The hosts of a pool have other numbers or another build during each of its rollouts.
 fn other_kubelet<'a>(owner: &'a OwnerFacts, text: &str, wanted: &Version) -> Option<(&'a str, Version)> {
     let others = owner.kubelets.iter().filter(|reported| *reported != text);
     others.filter_map(|reported| Some((reported.as_str(), reported.parse::<Version>().ok()?))).find(
         |(reported, runs)| {
             !owner.pool
-                || (runs.numbers() == wanted.numbers() && Notation::of(reported) != Notation::of(text))
+                || (runs.completed() == wanted.completed() && Notation::of(reported) != Notation::of(text))
         },
     )
 }

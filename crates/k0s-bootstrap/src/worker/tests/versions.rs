@@ -36,6 +36,7 @@ fn c90_a_kubelet_that_cluster_api_never_counts_as_up_to_date_gets_a_way_out() {
         (false, "v1.35.5", "v1.35.5", None),
         (true, "v1.35.5", "v1.35.5+k0s", Some(("NotationDiffers", "replace the pool's hosts"))),
         (true, "v1.35.5", "v1.34.1", None),
+        (true, "v1.35.5+k0s.2", "v1.35.5+k0s", None),
     ] {
         let found = mismatch(json!({"pool": pool, "version": version, "kubelets": [kubelet]}), None);
         assert_eq!(found.as_ref().map(|it| &*it.0), expected.map(|it| it.0), "{version} {kubelet}");
