@@ -91,6 +91,12 @@ sections:
     place: *hosted
     value: &true '`"true"`'
     effect: Starts on the PVCs left by a deleted cluster of the same name, with all of that cluster's data.
+  - name: k0smotron.io/keep-with-data
+    place: Annotation on a generated CA Secret of a hosted control plane
+    value: *true
+    effect: >-
+      Copies the [CAs for kept PVCs](../storage.md#the-cas-of-kept-data) now, and not only when the cluster is deleted. The manager
+      sets it on the CAs that it generates.
   - name: k0smotron.io/start-empty
     place: *hosted
     value: the token shown in the `DataMissing` message

@@ -109,11 +109,12 @@ pub async fn a_deleted_cluster_leaves_nothing_and_its_host_joins_another(
 ) -> Result<()> {
     run.annotate(CAPI_CLUSTER, &demo.name, api::time_to_live::DELETE_AFTER, "1s").await?;
     run.until_deleted(CAPI_CLUSTER, &demo.name).await?;
-    eventually("nothing of the cluster is left", || async {
+    eventually("only the CAs of its kept data are left", || async {
         let kinds = "kmc,k0smotroncontrolplane,machine,k0sworkerconfig,remotemachine,remotecluster,statefulset,pod,service,configmap,secret";
         let left = kubectl(&run.kubeconfig(), &["get", kinds, "-o", "name"]).await?;
         let (own, pods) = (format!("/{}", demo.name), format!("kmc-{}", demo.name));
-        Ok(!left.lines().any(|line| line.contains(&own) && !line.contains("ssh-key") || line.contains(&pods)))
+        let is_its = |line: &&str| line.contains(&own) && !line.contains("ssh-key") || line.contains(&pods);
+        Ok(left.lines().filter(is_its).eq([format!("secret/etcd-data-{pods}-etcd-cas")]))
     })
     .await?;
     run.log("the first cluster is deleted");

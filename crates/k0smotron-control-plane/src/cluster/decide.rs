@@ -5,8 +5,8 @@
 //!
 //! 1. The cluster is being deleted: delete its join token requests and its StatefulSets, that of the control plane
 //!    first. PVCs that stay are first made independent of the StatefulSets, and the others are deleted. Then remove the
-//!    finalizer (H-56). With `--cascade=orphan`, only remove the finalizer.
-//!    etcd stays while the pods of the control plane stop, for a limited time (H-101).
+//!    finalizer (H-56). PVCs that stay have a copy of the CAs by then (H-9). With `--cascade=orphan`, only remove the
+//!    finalizer. etcd stays while the pods of the control plane stop, for a limited time (H-101).
 //! 2. The spec is invalid, or has a host name of another cluster: follow the last valid one (H-3). Without one, write
 //!    nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed

@@ -392,13 +392,15 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
         || (*deletion == Deletion::RemoveFinalizer && replacement::records(seen).next().is_some());
     // Join token requests go first, but are not waited for, because their tokens end with the workload cluster.
     let requests = if seen.orphans() { &[][..] } else { &seen.requests };
-    plan.effects = requests.iter().map(remove_request).chain(last).collect();
+    let is_first_or_last = matches!(deletion, Deletion::ControlPlane | Deletion::RemoveFinalizer);
+    let cas = keyring::keep_cas(seen).filter(|_| is_first_or_last);
+    plan.effects = requests.iter().map(remove_request).chain(cas).chain(last).collect();
     (plan.status, plan.conditions) = status::of_deleted(seen, &message);
     if let Deletion::Keep(Keep::Wait(at)) | Deletion::AwaitPods(at) = deletion {
         plan.next = until(seen, *at);
     }
     if *deletion == Deletion::RemoveFinalizer {
-        plan.events.extend(keyring::kept(seen));
+        plan.events.extend(keyring::kept(seen).into_iter().chain(keyring::cas_kept(seen)));
         let kept: Vec<_> = retention::kept(seen).map(|claim| claim.name.as_str()).collect();
         if !kept.is_empty() {
             let message = format!("these PVCs stay: {}", kept.join(", "));

@@ -26,7 +26,7 @@ fn remote(world: &World) -> Value {
     spec
 }
 
-async fn store(world: &World, kubeconfig: &str) -> Result<()> {
+pub async fn store(world: &World, kubeconfig: &str) -> Result<()> {
     let metadata = json!({"name": "hosting", "namespace": world.namespace()});
     apply(&world.admin, &[json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"value": kubeconfig}})]).await
 }

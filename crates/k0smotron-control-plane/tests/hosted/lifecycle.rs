@@ -130,8 +130,9 @@ async fn etcd(run: &mut Run) -> Result<()> {
     ensure!(now == id, "it is another cluster of etcd");
 
     run.world.delete("one").await?;
-    // Without `autoDeletePVCs` the PVC stays.
-    run.leaves_only(&["PersistentVolumeClaim | etcd-data-kmc-one-etcd-0"]).await
+    // Without `autoDeletePVCs` the PVC stays, and the CAs with it.
+    let cas = "Secret | etcd-data-kmc-one-etcd-cas | /type: \"Opaque\"";
+    run.leaves_only(&["PersistentVolumeClaim | etcd-data-kmc-one-etcd-0", cas]).await
 }
 
 pub async fn ctl(run: &Run, ordinal: u8, args: &[&str]) -> Result<String> {

@@ -12,6 +12,7 @@ mod from_go;
 mod growth;
 mod history;
 mod hosting;
+mod kept_cas;
 mod killed_manager;
 mod lifecycle;
 mod maintenance;

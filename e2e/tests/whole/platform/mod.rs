@@ -101,18 +101,23 @@ fn metal(run: &TestRun, pool: &Pool, controllers: usize, workers: usize) -> Resu
     )
 }
 
-/// Only the PVCs stay (H-56). They are deleted here, so that the next cluster can have the same name.
+/// Only the PVCs stay, with their CAs (H-56). They are deleted here, so that the next cluster can have the same name.
 async fn nothing_is_left(run: &TestRun, hosts: &[Machine], volumes: usize) -> Result<()> {
     const KINDS: &str = "cluster-api,kmc,jointokenrequests,pooledremotemachines,secrets,configmaps,services,statefulsets,pods,pdb";
-    answer("all objects are gone", || async {
-        let left = ask(run, &["get", KINDS, "-o", "name"]).await?;
-        ensure!(left.trim() == "configmap/kube-root-ca.crt", "there are {left}");
-        Ok(())
-    })
-    .await?;
+    let only_cas_are_left = async |copies: usize| {
+        answer("all objects are gone", || async {
+            let left = ask(run, &["get", KINDS, "-o", "name"]).await?;
+            let (cas, others): (Vec<_>, Vec<_>) = left.lines().partition(|it| it.ends_with("-cas"));
+            ensure!(others == ["configmap/kube-root-ca.crt"] && cas.len() == copies, "there are {left}");
+            Ok(())
+        })
+        .await
+    };
+    only_cas_are_left(volumes).await?;
     try_join_all(hosts.iter().map(ensure_clean)).await?;
     let mut kept = run.list(("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims"), "").await?;
     kept.retain(|it| it["metadata"]["deletionTimestamp"].is_null());
     ensure!(kept.len() == volumes, "the PVCs are {:?}", kept.iter().map(name).collect::<Vec<_>>());
-    ask(run, &["delete", "pvc", "--all"]).await.map(drop)
+    ask(run, &["delete", "pvc", "--all"]).await?;
+    only_cas_are_left(0).await
 }

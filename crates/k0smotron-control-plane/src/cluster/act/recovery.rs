@@ -75,7 +75,7 @@ impl Actor<'_> {
         let opened = self.open(snapshot).await?;
         for ca in request::missing_keys(seen, wanted) {
             let pair = keys::sealed_pair(&opened.keys, ca.as_str()).context("the Snapshot has changed")?;
-            reconcile.create_new(&secrets::pair(wanted, &wanted.certificate_secret(ca), &pair, None)).await?;
+            reconcile.create_new(&secrets::ca(wanted, ca, &pair)).await?;
         }
         if let Some(generation) = rotation::generation(seen) {
             encryption::restore(reconcile, self.key_place(), opened.keyring.as_ref(), generation).await?;
@@ -105,7 +105,7 @@ impl Actor<'_> {
         let mark = new_cas::confirmation(seen).context("the StatefulSet is gone")?;
         for ca in new_cas::outdated(seen, wanted) {
             for pair in keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, seen.now).await? {
-                let mut secret = secrets::pair(wanted, &wanted.certificate_secret(ca), &pair, None);
+                let mut secret = secrets::ca(wanted, ca, &pair);
                 secret.annotations_mut().insert(REPLACE_CAS.to_owned(), mark.clone());
                 self.write_secret(secret).await?;
             }

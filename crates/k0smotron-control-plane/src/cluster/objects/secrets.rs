@@ -2,16 +2,57 @@
 
 use std::collections::BTreeMap;
 
+use api::hosted::CertificateType;
 use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::ByteString;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use pki::{PemPair, SecretBytes};
 use serde_json::json;
 use workload::keys::{pair_data, secret_body};
 
-use crate::cluster::model::labels::Component;
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::labels::{Component, Origin};
 use crate::cluster::model::wanted::Wanted;
+
+/// Annotation of a generated CA: the CAs are copied for kept PVCs while the cluster runs, and not only at its deletion.
+/// Those of former releases lack it, so that a manager upgrade writes nothing.
+pub(in crate::cluster) const KEEP_WITH_DATA: &str = "k0smotron.io/keep-with-data";
+
+/// The Secret of a CA, or of the key pair for service accounts.
+pub(in crate::cluster) fn ca(wanted: &Wanted<'_>, ca: CertificateType, keys: &PemPair) -> DynamicObject {
+    let mut secret = pair(wanted, &wanted.certificate_secret(ca), keys, None);
+    secret.annotations_mut().insert(KEEP_WITH_DATA.to_owned(), "true".to_owned());
+    secret
+}
+
+/// The entries for the certificate and the key of a CA in the Secret [`kept`].
+pub(in crate::cluster) fn kept_entries(ca: CertificateType) -> [String; 2] {
+    ["crt", "key"].map(|part| format!("{}.{part}", ca.as_str()))
+}
+
+/// The copy of the CAs, which garbage collection deletes with the last of these PVCs.
+pub(in crate::cluster) fn kept<'a>(
+    origin: &Origin,
+    name: &str,
+    data: Vec<(String, Vec<u8>)>,
+    claims: impl Iterator<Item = &'a Seen<ClaimFact>>,
+) -> DynamicObject {
+    let data: BTreeMap<_, _> = data.into_iter().map(|(entry, bytes)| (entry, ByteString(bytes))).collect();
+    let body = json!({"type": "Opaque", "data": data});
+    let mut secret = origin.secret(name, Component::Certificates, BTreeMap::new(), body);
+    let owner = |claim: &Seen<ClaimFact>| OwnerReference {
+        api_version: "v1".to_owned(),
+        kind: "PersistentVolumeClaim".to_owned(),
+        name: claim.name.clone(),
+        uid: claim.uid.clone(),
+        ..OwnerReference::default()
+    };
+    secret.metadata.owner_references = Some(claims.map(owner).collect());
+    secret
+}
 
 /// A Secret with a certificate (or public key) and its private key.
 pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<&str>) -> DynamicObject {

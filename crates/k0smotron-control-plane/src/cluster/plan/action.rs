@@ -15,6 +15,10 @@ pub enum Action {
         /// The certificates that are missing or must be renewed.
         certificates: Vec<EtcdCertificate>,
     },
+    /// Copy these CAs into the Secret that stays with the data.
+    KeepCas(Vec<CertificateType>),
+    /// Take these CAs from that Secret.
+    ReuseCas(Vec<CertificateType>),
     /// Write a revision of the k0s configuration into the Secret of this name.
     WriteConfig(String),
     /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.

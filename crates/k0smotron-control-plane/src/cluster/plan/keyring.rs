@@ -1,5 +1,5 @@
-//! The steps for the encryption keys. They go along with a plan that only declares objects, and pods follow them by
-//! ordinary rollouts.
+//! The steps for the encryption keys, and for the CAs that stay with the data as they do. They go along with a plan that
+//! only declares objects, and pods follow new keys by ordinary rollouts.
 
 use std::time::Duration;
 
@@ -15,9 +15,12 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::rules::etcd::membership::MemberStep;
 use crate::cluster::rules::rotation::{has_lasting_data, outlives_cluster};
+use crate::cluster::rules::storage::kept_cas;
 use crate::cluster::situation::Situation;
 
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
+    // The cache may still show the PVCs that a user has deleted in order to start empty.
+    plan.disruptive |= plan.effects.iter().any(|it| matches!(it, Effect::Act(Action::ReuseCas(_))));
     if !matches!(
         step,
         Step::Wait(..) | Step::Settled | Step::Membership(MemberStep::Record(_) | MemberStep::Resize(_))
@@ -27,6 +30,8 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
     let seen = situation.seen;
     // At its deletion the spec may name another storage, which was never followed.
     plan.independent.extend(mark(seen).filter(|_| has_lasting_data(seen)));
+    // The copy keeps the CAs that workers trust, whatever has taken their place.
+    plan.independent.extend(keep_cas(seen).filter(|_| !situation.certificates.distrusted));
     match &situation.rotation {
         Rotation::Write(change) => {
             plan.effects.push(Effect::Act(Action::ChangeKeyring(*change)));
@@ -54,6 +59,25 @@ fn mark(seen: &Observed) -> Option<Effect<Action>> {
     let secret =
         seen.keyring().and(seen.key_secret()).filter(|it| it.annotation(encryption::KEEP).is_none())?;
     Some(encryption::keep(&seen.origin.namespace, &seen.origin.name, &secret.uid))
+}
+
+/// Brings the copy of the CAs up to date.
+pub(super) fn keep_cas(seen: &Observed) -> Option<Effect<Action>> {
+    // Garbage collection may have deleted some of them already.
+    if seen.deleting && seen.other_finalizers.iter().any(|it| it == "foregroundDeletion") {
+        return None;
+    }
+    let cas = kept_cas::due(seen)?;
+    if cas.is_empty() {
+        return kept_cas::copy(seen).map(|copy| remove::<Secret>(seen, &copy.name, &copy.uid));
+    }
+    Some(Effect::Act(Action::KeepCas(cas)))
+}
+
+pub(super) fn cas_kept(seen: &Observed) -> Option<Event> {
+    let copy = kept_cas::copy(seen).filter(|_| kept_cas::data_stays(seen))?;
+    let message = format!("Secret {} keeps the CAs until the PVCs with the database are deleted", copy.name);
+    Some(Event::normal(event::DATA_KEPT, message))
 }
 
 /// Deletes the keys with the cluster. If data stays, no later cluster of this name may delete them either.

@@ -85,6 +85,7 @@ pub mod storage {
     pub mod database_in_pod;
     pub mod deleted;
     pub mod growth;
+    pub mod kept_cas;
     pub mod loss;
     pub mod prefixes;
     pub mod replacement;

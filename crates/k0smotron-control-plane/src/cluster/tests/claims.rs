@@ -19,7 +19,7 @@ fn volumes_of_a_former_cluster_are_not_used_unless_the_user_says_so() {
     assert_eq!(condition(&plan(&seen), "Reconciled").reason, "VolumesOfFormerCluster");
     seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     assert_eq!(condition(&plan(&seen), "Reconciled").status, ConditionStatus::True);
-    // The CAs were deleted with the former cluster.
+    // The former cluster has left no copy of its CAs.
     let mut new = with_spec(ETCD);
     (new.claims, new.origin.annotations) = (seen.claims, seen.origin.annotations);
     new.origin.annotations.remove(SERVED_AS);

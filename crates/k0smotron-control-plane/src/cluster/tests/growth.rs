@@ -121,7 +121,7 @@ fn the_stateful_set_gives_up_its_pvcs_and_is_recorded_before_it_is_deleted() {
 
 #[test]
 fn pods_that_are_between_two_stateful_sets_are_deleted_with_the_cluster() {
-    let mut seen = settled(&spec("2Gi"));
+    let mut seen = super::kept_cas::with_copy(settled(&spec("2Gi")));
     (seen.deleting, seen.control_plane, seen.etcd) = (true, None, None);
     seen.etcd_pods.truncate(1);
     seen.etcd_pods[0].controller = None;

@@ -19,6 +19,7 @@ mod golden;
 mod growth;
 mod hosting;
 mod images;
+mod kept_cas;
 mod layers;
 mod loss;
 mod members;

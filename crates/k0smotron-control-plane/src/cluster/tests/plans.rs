@@ -114,7 +114,7 @@ fn without_a_load_balancer_address_all_but_the_control_plane_is_created() {
 /// H-56.
 #[test]
 fn deletion_begins_with_the_control_plane_and_needs_no_valid_spec() {
-    let mut seen = settled(ETCD);
+    let mut seen = super::kept_cas::with_copy(settled(ETCD));
     seen.deleting = true;
     seen.spec.version = Some("nonsense".into());
     assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);

@@ -15,7 +15,7 @@ const KEPT: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {autoDe
 
 /// A cluster that ran with the first spec and is deleted with the second one. The control plane is gone already.
 fn deleted(ran: &str, with: &str) -> Observed {
-    let mut seen = settled(ran);
+    let mut seen = super::kept_cas::with_copy(settled(ran));
     let set = seen.etcd.as_mut().unwrap();
     // As a former release has left it.
     set.fact.deletes_claims = ran == DELETED;

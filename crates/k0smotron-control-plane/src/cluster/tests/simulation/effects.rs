@@ -6,6 +6,7 @@ use api::backup::REPLACE_CAS;
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use encryption::Progress;
 use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use pki::Keyring;
@@ -22,11 +23,13 @@ use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::facts::{self, SecretFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
+use crate::cluster::objects::secrets::kept_entries;
 use crate::cluster::rules::address::exposure::kubeconfig_server;
 use crate::cluster::rules::certificates::kubeconfig_issued_for;
 use crate::cluster::rules::recovery::new_cas;
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::storage::kept_cas;
 use crate::cluster::situation::Situation;
 
 fn merge(map: &mut BTreeMap<String, String>, patch: &Value) {
@@ -189,6 +192,17 @@ impl World {
                         &certificate.issued_for(&wanted, ca("one-etcd")),
                     );
                 }
+            }
+            Action::KeepCas(cas) => {
+                let entries = cas.iter().flat_map(|ca| kept_entries(*ca));
+                let digests = entries.map(|entry| (entry, String::new())).collect();
+                let copy = self.put_secret(
+                    &kept_cas::name(seen).unwrap(),
+                    SecretFact { digests, ..SecretFact::default() },
+                );
+                let owner = |uid: &String| OwnerReference { uid: uid.clone(), ..OwnerReference::default() };
+                (copy.controller, copy.owners) =
+                    (None, kept_cas::owners(seen).map(|it| owner(&it.uid)).collect());
             }
             Action::WriteKubeconfig => {
                 let situation = situation();

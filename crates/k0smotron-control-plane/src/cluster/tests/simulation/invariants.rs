@@ -215,6 +215,13 @@ impl World {
         self.changed();
         let is_gone = self.eventually(|it| !it.api.has_finalizer && it.pods().all(|pod| pod.deleting));
         self.require(is_gone, "the deletion does not end");
+        let mut kept = self.api.claims.iter().filter(|it| self.api.origin.has_labelled(it) && !it.deleting);
+        let keeps_cas = |uid: &String| {
+            let mut copies = self.api.secrets.iter().filter(|it| it.fact.digests.contains_key("sa.key"));
+            copies.any(|copy| copy.owners.iter().any(|owner| owner.uid == *uid))
+        };
+        let lacks_cas = kept.any(|claim| !keeps_cas(&claim.uid));
+        self.require(!lacks_cas, "a PVC stays without the CAs");
     }
 
     /// Invariant 2.

@@ -1,0 +1,86 @@
+//! Kept data keeps its CAs (H-9).
+//!
+//! Like the encryption keys, they stay in a Secret that the cluster does not own. It is a copy, which the PVCs with the
+//! database own. The CAs' own Secrets cannot do that: any namesake would adopt them, and `clusterctl move` leaves behind
+//! what a PVC owns. The copy is made while the cluster runs, because a deletion in the foreground waits for no manager.
+
+use api::hosted::CertificateType;
+use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
+
+use super::{claims, retention};
+use crate::cluster::model::facts::{ClaimFact, SecretFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Location;
+use crate::cluster::objects::secrets::{KEEP_WITH_DATA, kept_entries};
+use crate::cluster::rules::rotation;
+
+const PAIR: [&str; 2] = [SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY];
+
+/// The name of the copy. It follows from the PVCs, so a namesake with another storage leaves it alone.
+pub fn name(seen: &Observed) -> Option<String> {
+    claims::with_data(seen).next().map(|claim| format!("{}-cas", claim.stem()))
+}
+
+/// The copy, if it was made for the data in the present PVCs. One of deleted PVCs may not be collected yet.
+pub fn copy(seen: &Observed) -> Option<&Seen<SecretFact>> {
+    let copy = seen.secret(&name(seen)?).filter(|it| !it.deleting)?;
+    let made_by = copy.labels.get(CLUSTER_UID)?;
+    // A restore from a backup keeps only the labels.
+    let fits = |claim: &Seen<ClaimFact>| owns(claim, copy) || claim.labels.get(CLUSTER_UID) == Some(made_by);
+    claims::with_data(seen).any(|it| !it.deleting && it.fact.phase != "Lost" && fits(it)).then_some(copy)
+}
+
+fn owns(claim: &Seen<ClaimFact>, copy: &Seen<SecretFact>) -> bool {
+    copy.owners.iter().any(|owner| owner.uid == claim.uid)
+}
+
+fn has(copy: &Seen<SecretFact>, ca: CertificateType) -> bool {
+    kept_entries(ca).iter().all(|entry| copy.fact.digests.contains_key(entry))
+}
+
+/// The PVCs that must own the copy.
+pub fn owners(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    claims::with_data(seen).filter(|claim| seen.origin.has_labelled(claim) && !claim.deleting)
+}
+
+/// Whether any of them stays when the cluster is deleted.
+pub fn data_stays(seen: &Observed) -> bool {
+    owners(seen).any(|claim| retention::kept(seen).any(|kept| kept.uid == claim.uid))
+}
+
+/// The CAs that the copy must have, if it must change. Those of users stay by themselves.
+pub fn due(seen: &Observed) -> Option<Vec<CertificateType>> {
+    owners(seen).next()?;
+    let secret = |ca| seen.secret(&seen.spec.certificate_secret(&seen.origin.name, ca));
+    let all = seen.storage().cas();
+    let mut generated: Vec<_> = all.iter().filter_map(|ca| Some((*ca, secret(*ca)?))).collect();
+    generated.retain(|(_, it)| {
+        seen.origin.controls(it) && PAIR.iter().all(|key| it.fact.digests.contains_key(key))
+    });
+    let is_due = if let Some(copy) = copy(seen) {
+        let is_copied = |(ca, found): &(CertificateType, &Seen<SecretFact>)| {
+            let mut entries = kept_entries(*ca).into_iter().zip(PAIR);
+            entries.all(|(entry, key)| copy.fact.digests.get(&entry) == found.fact.digests.get(key))
+        };
+        let copied = || all.iter().filter(|ca| has(copy, **ca));
+        let is_current = generated.iter().all(is_copied)
+            && copied().count() == generated.len()
+            && seen.origin.has_labelled(copy)
+            && owners(seen).all(|claim| owns(claim, copy));
+        // It may be all that is left of a CA.
+        !is_current && copied().all(|ca| secret(*ca).is_some())
+    } else {
+        let is_marked = generated.iter().any(|(_, it)| it.annotation(KEEP_WITH_DATA) == Some("true"));
+        (is_marked || (seen.deleting && !generated.is_empty()))
+            && seen.storage().location() == Location::Claims
+            && !rotation::has_lasting_data(seen)
+            && data_stays(seen)
+    };
+    is_due.then(|| generated.into_iter().map(|(ca, _)| ca).collect())
+}
+
+/// Whether a new cluster takes this CA from the copy instead of generating it.
+pub fn is_reused(seen: &Observed, ca: CertificateType) -> bool {
+    claims::bring_a_database(seen) && copy(seen).is_some_and(|copy| has(copy, ca))
+}

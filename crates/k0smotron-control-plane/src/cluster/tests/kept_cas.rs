@@ -1,0 +1,140 @@
+//! Kept data keeps its CAs, and only a cluster that reuses the data gets them (H-9).
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+
+use super::settled::{ETCD, condition, settled};
+use super::world::{effects, named, with_spec};
+use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+
+const COPY: &str = "etcd-data-kmc-one-etcd-cas";
+const ALL: [&str; 4] = ["ca", "proxy", "sa", "etcd"];
+const KEEPS_ALL: &str = "KeepCas([Ca, Proxy, Sa, Etcd])";
+
+/// What a plan does about CAs.
+fn steps(seen: &Observed) -> Vec<String> {
+    let is_about_cas = |it: &String| it.contains("Cas(") || it.starts_with("MakeKeys") || it.contains(COPY);
+    let all = effects(&plan(seen)).into_iter().filter(is_about_cas);
+    all.map(|it| it.split(", certificates").next().unwrap().to_owned()).collect()
+}
+
+fn secret<'a>(seen: &'a mut Observed, name: &str) -> &'a mut Seen<SecretFact> {
+    seen.secrets.iter_mut().find(|it| it.name == name).unwrap()
+}
+
+fn marked(spec: &str) -> Observed {
+    let mut seen = settled(spec);
+    secret(&mut seen, "one-ca").annotations.insert("k0smotron.io/keep-with-data".into(), "true".into());
+    seen
+}
+
+pub fn with_copy(mut seen: Observed) -> Observed {
+    let entries = ALL.iter().flat_map(|ca| [format!("{ca}.crt"), format!("{ca}.key")]);
+    let fact =
+        SecretFact { digests: entries.map(|it| (it, String::new())).collect(), ..SecretFact::default() };
+    let owners =
+        seen.claims.iter().map(|it| OwnerReference { uid: it.uid.clone(), ..OwnerReference::default() });
+    let copy = Seen { owners: owners.collect(), controller: None, cluster: None, ..named(&seen, COPY, fact) };
+    seen.secrets.push(copy);
+    seen
+}
+
+/// A new cluster that finds the PVCs and the copy of a deleted one.
+fn namesake(spec: &str, reuses: bool) -> Observed {
+    let mut former = with_copy(settled(ETCD));
+    let mut seen = with_spec(spec);
+    seen.origin.uid = "uid-2".into();
+    seen.secrets = vec![secret(&mut former, COPY).clone()];
+    seen.claims = former.claims;
+    seen.origin.annotations.extend(reuses.then(|| ("k0smotron.io/reuse-volumes".into(), "true".into())));
+    seen
+}
+
+#[test]
+fn the_cas_are_copied_before_a_deletion_in_the_foreground_could_take_them() {
+    assert_eq!(steps(&marked(ETCD)), [KEEPS_ALL]);
+    assert!(steps(&with_copy(marked(ETCD))).is_empty());
+}
+
+#[test]
+fn nothing_is_copied_for_data_that_goes_with_its_cluster() {
+    for storage in ["{etcd: {autoDeletePVCs: true}}", "{type: kine}"] {
+        let mut seen = marked(&format!("version: v1.36.3+k0s.2\nstorage: {storage}"));
+        assert!(steps(&seen).is_empty(), "{storage}");
+        seen.deleting = true;
+        assert!(steps(&seen).is_empty(), "{storage}");
+    }
+}
+
+#[test]
+fn cas_of_a_former_release_are_copied_only_at_the_deletion() {
+    let mut seen = settled(ETCD);
+    assert!(steps(&seen).is_empty());
+    seen.deleting = true;
+    assert_eq!(effects(&plan(&seen)), [KEEPS_ALL, "delete StatefulSet kmc-one"]);
+    for finalizer in ["orphan", "foregroundDeletion"] {
+        seen.other_finalizers = vec![finalizer.into()];
+        assert!(steps(&seen).is_empty(), "{finalizer}");
+    }
+    let mut seen = with_copy(seen);
+    (seen.control_plane, seen.etcd) = (None, None);
+    assert!(plan(&seen).events.iter().any(|it| it.message.contains(COPY)));
+}
+
+#[test]
+fn the_copy_follows_the_cas_and_the_pvcs_but_outlasts_a_lost_ca() {
+    let mut seen = with_copy(settled(ETCD));
+    seen.claims[0].uid = "replaced".into();
+    assert_eq!(steps(&seen), [KEEPS_ALL]);
+    seen.secrets.retain(|it| it.name != "one-sa");
+    assert!(steps(&seen).is_empty());
+
+    let mut seen = with_copy(settled(ETCD));
+    secret(&mut seen, "one-ca").fact.digests =
+        ["tls.crt", "tls.key"].into_iter().map(|it| (it.into(), "new".into())).collect();
+    assert_eq!(steps(&seen), [KEEPS_ALL]);
+    secret(&mut seen, "one-ca").fact.certificate = Some("one that the pods do not trust".into());
+    assert!(steps(&seen).is_empty());
+}
+
+#[test]
+fn cas_of_the_user_are_not_copied() {
+    let mut seen = with_copy(settled(ETCD));
+    secret(&mut seen, "one-ca").controller = None;
+    assert_eq!(steps(&seen), ["KeepCas([Proxy, Sa, Etcd])"]);
+    for ca in ALL {
+        secret(&mut seen, &format!("one-{ca}")).controller = None;
+    }
+    assert_eq!(steps(&seen), [format!("delete Secret {COPY}")]);
+}
+
+#[test]
+fn a_cluster_that_reuses_the_data_gets_the_cas_that_it_lacks() {
+    let waits = namesake(ETCD, false);
+    assert_eq!(condition(&plan(&waits), "Reconciled").reason, "VolumesOfFormerCluster");
+    assert!(steps(&waits).is_empty());
+
+    let mut seen = namesake(ETCD, true);
+    assert_eq!(steps(&seen), ["ReuseCas([Ca, Proxy, Sa, Etcd])", "MakeKeys { cas: []"]);
+    assert!(plan(&seen).disruptive, "the cache may still show PVCs that are deleted");
+    // As after a restore from a backup.
+    secret(&mut seen, COPY).owners.clear();
+    // A user has brought it, or the manager was killed after the first one.
+    seen.secrets.push(secret(&mut settled(ETCD), "one-ca").clone());
+    secret(&mut seen, "one-ca").controller = None;
+    assert_eq!(steps(&seen), ["ReuseCas([Proxy, Sa, Etcd])", "MakeKeys { cas: []"]);
+}
+
+#[test]
+fn an_empty_namesake_gets_new_cas_although_the_copy_still_exists() {
+    let mut seen = namesake(ETCD, true);
+    for claim in &mut seen.claims {
+        (claim.uid, claim.labels) = ("with other data".into(), [].into());
+    }
+    assert_eq!(steps(&seen), ["MakeKeys { cas: [Ca, Proxy, Sa, Etcd]"]);
+    seen.claims.clear();
+    assert_eq!(steps(&seen), ["MakeKeys { cas: [Ca, Proxy, Sa, Etcd]"]);
+    let other_storage = namesake("version: v1.36.3+k0s.2\nstorage: {type: kine}", true);
+    assert_eq!(steps(&other_storage), ["MakeKeys { cas: [Ca, Proxy, Sa]"]);
+}
