@@ -136,14 +136,31 @@ async fn report_volumes(management: &Management, hosted: &Value) {
         Err(error) => return output::note(&format!("Volumes may be left: {}", output::cause(&error))),
     };
     // Those with an owner are about to be collected.
-    let kept =
-        claims.iter().filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty());
-    let kept = kept.map(name).collect::<Vec<_>>().join(" ");
+    let kept: Vec<_> = claims
+        .iter()
+        .filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty())
+        .collect();
     if !kept.is_empty() {
-        output::note(&format!(
-            "Its data is kept. To delete that too: {}",
-            management.kubectl("delete pvc", &kept)
-        ));
+        let secrets = management.list(&kind::<Secret>(), &own).await.ok();
+        let names = kept.iter().map(|it| name(it)).collect::<Vec<_>>().join(" ");
+        let what = what_is_kept(&kept, secrets.as_deref());
+        output::note(&format!("{what}. To delete that too: {}", management.kubectl("delete pvc", &names)));
+    }
+}
+
+/// The PVCs own the copy of the CAs, if there is one. Not everybody may list Secrets.
+fn what_is_kept(claims: &[&Value], secrets: Option<&[Value]>) -> String {
+    let is_copy = |secret: &&Value| {
+        let mut owners = items(secret, "/metadata/ownerReferences").iter();
+        owners.any(|owner| claims.iter().any(|claim| owner["uid"] == uid(claim)))
+    };
+    match secrets.map(|all| all.iter().find(is_copy)) {
+        Some(Some(copy)) => format!("Its data is kept, with its generated CAs in Secret {}", name(copy)),
+        Some(None) => {
+            "Its data is kept, but no copy of its CAs, which its workers and kubeconfigs would need"
+                .to_owned()
+        }
+        None => "Its PVCs are kept".to_owned(),
     }
 }
 
@@ -166,4 +183,21 @@ async fn report_keys(management: &Management, cluster: &str) {
         "Its encryption keys are kept, because its stored Secrets are unreadable without them. Once that data is gone: {}",
         management.kubectl("delete secret", name(&keys))
     ));
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn kept_cas_are_promised_only_if_a_kept_pvc_owns_them() {
+        let claim = json!({"metadata": {"uid": "pvc"}});
+        let secret = |name, owner| json!({"metadata": {"name": name, "ownerReferences": [{"uid": owner}]}});
+        let secrets = [secret("one-ca", "cluster"), secret("data-kmc-one-cas", "pvc")];
+        assert!(what_is_kept(&[&claim], Some(&secrets)).ends_with("CAs in Secret data-kmc-one-cas"));
+        assert!(what_is_kept(&[&claim], Some(&secrets[..1])).contains("no copy of its CAs"));
+        assert!(!what_is_kept(&[&claim], None).contains("CAs"));
+    }
 }
