@@ -12,6 +12,10 @@ use crate::reasons::cluster::events::{DELETE_AFTER_IGNORED, INVALID_DELETE_AFTER
 /// On a `k0smotron.io` Cluster or a Cluster of Cluster API: how long after its creation it is deleted.
 pub const DELETE_AFTER: &str = "k0smotron.io/delete-after";
 
+/// A label. While it is `true`, the API server refuses to delete the object, and the parts of a Cluster (H-120).
+#[doc(hidden)]
+pub const DELETION_PROTECTION: &str = "k0smotron.io/deletion-protection";
+
 /// What follows from the annotation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TimeToLive {
@@ -43,6 +47,12 @@ impl TimeToLive {
                 return Self::Refused(INVALID_DELETE_AFTER, message);
             }
         };
+        if meta.labels.as_ref().and_then(|all| all.get(DELETION_PROTECTION)).is_some_and(|it| it == "true") {
+            return ignored(&format!(
+                "the label {DELETION_PROTECTION} protects the cluster; remove the annotation, or it counts again when \
+                 the label is removed"
+            ));
+        }
         let mut owners = meta.owner_references.iter().flatten();
         if let Some(owner) =
             owners.find(|it| it.controller == Some(true) || it.kind == "K0smotronControlPlane")

@@ -9532,3 +9532,325 @@ metadata:
     app.kubernetes.io/part-of: k0smotron
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-deletion-protection
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        k0smotron.io/deletion-protection: "true"
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      - bootstrap.cluster.x-k8s.io
+      - controlplane.cluster.x-k8s.io
+      - infrastructure.cluster.x-k8s.io
+      - k0smotron.io
+      apiVersions:
+      - "*"
+      resources:
+      - "*"
+      operations:
+      - DELETE
+      scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - configmaps
+      operations:
+      - DELETE
+      scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - persistentvolumeclaims
+      operations:
+      - DELETE
+      scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - secrets
+      operations:
+      - DELETE
+      scope: Namespaced
+  validations:
+  - expression: >-
+      has(oldObject.metadata.deletionTimestamp) ||
+      'clusterctl.cluster.x-k8s.io/delete-for-move' in oldObject.metadata.?annotations.orValue({}) ||
+      request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
+      request.resource.resource != 'clusters' && (request.userInfo.username in
+      ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] ||
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)'))
+    reason: Forbidden
+    messageExpression: "'it is protected from deletion; to lift that, run `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection-`'"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-deletion-protection
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  policyName: k0smotron-deletion-protection
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-deletion-protection-hosted
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: k0smotron.io/v1beta2
+    kind: Cluster
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      resources:
+      - namespaces
+      operations:
+      - DELETE
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - secrets
+      operations:
+      - DELETE
+      scope: Namespaced
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - persistentvolumeclaims
+      operations:
+      - DELETE
+      scope: Namespaced
+  variables:
+  - name: cluster
+    expression: params.metadata.name
+  - name: labels
+    expression: oldObject.metadata.?labels.orValue({})
+  - name: owners
+    expression: oldObject.metadata.?ownerReferences.orValue([])
+  - name: isPart
+    expression: "request.resource.resource == 'namespaces' ? oldObject.metadata.name != 'k0smotron' : request.resource.resource == 'secrets' ? ['ca', 'etcd', 'proxy', 'sa', 'encryption', 'ssh-key'].exists(it, oldObject.metadata.name == variables.cluster + '-' + it) : request.resource.resource == 'persistentvolumeclaims' ? variables.labels[?'cluster'].orValue('') == variables.cluster : request.resource.resource == 'pooledremotemachines' ? oldObject.metadata.?annotations[?'k0smotron.io/used-by'].orValue('').startsWith(variables.cluster + '-') : (variables.labels[?'cluster.x-k8s.io/cluster-name'].orValue('') == variables.cluster || dyn(oldObject).?spec.?clusterName.orValue('') == variables.cluster || variables.owners.exists(it, it.uid == params.metadata.uid)) && (request.resource.group != 'k0smotron.io' || request.resource.resource == 'clusters') && variables.owners.all(it, it.kind == 'Cluster' || request.resource.resource != 'machines' && it.kind in ['K0smotronControlPlane', 'Machine', 'MachinePool'])"
+  validations:
+  - expression: >-
+      has(oldObject.metadata.deletionTimestamp) ||
+      'clusterctl.cluster.x-k8s.io/delete-for-move' in oldObject.metadata.?annotations.orValue({}) ||
+      request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
+      request.userInfo.username in ['system:kube-controller-manager',
+      'system:serviceaccount:kube-system:generic-garbage-collector'] ||
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
+      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
+      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
+      !variables.isPart
+    reason: Forbidden
+    messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.k0smotron.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-deletion-protection-hosted
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  paramRef:
+    selector:
+      matchLabels:
+        k0smotron.io/deletion-protection: "true"
+    parameterNotFoundAction: Allow
+  matchResources:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      resources:
+      - namespaces
+      operations:
+      - DELETE
+    objectSelector: {}
+  policyName: k0smotron-deletion-protection-hosted
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-deletion-protection-hosted-keys
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  paramRef:
+    selector:
+      matchLabels:
+        k0smotron.io/deletion-protection: "true"
+    parameterNotFoundAction: Allow
+  matchResources:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - secrets
+      operations:
+      - DELETE
+      scope: Namespaced
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: Exists
+  policyName: k0smotron-deletion-protection-hosted
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-deletion-protection-hosted-volumes
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  paramRef:
+    selector:
+      matchLabels:
+        k0smotron.io/deletion-protection: "true"
+    parameterNotFoundAction: Allow
+  matchResources:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      resources:
+      - persistentvolumeclaims
+      operations:
+      - DELETE
+      scope: Namespaced
+    objectSelector:
+      matchLabels:
+        app: k0smotron
+  policyName: k0smotron-deletion-protection-hosted
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-delete-after
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "true"
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      - k0smotron.io
+      apiVersions:
+      - "*"
+      resources:
+      - clusters
+      operations:
+      - UPDATE
+      scope: Namespaced
+  matchConditions:
+  - name: changes
+    expression: >-
+      object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') !=
+      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')
+  validations:
+  - expression: >-
+      duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')) == duration('0s') || dyn(object.metadata).managedFields.all(it, !has(it.time) || timestamp(it.time) < timestamp(dyn(object.metadata).creationTimestamp) + duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')))
+    message: >-
+      the time in annotation k0smotron.io/delete-after counts from the creation of
+      the cluster and is over, so the cluster is due for deletion now
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-delete-after
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+spec:
+  policyName: k0smotron-delete-after
+  validationActions:
+  - Warn

@@ -33,6 +33,19 @@ fn h_67_a_cluster_is_deleted_when_its_time_is_over_and_only_as_it_was_read() {
 }
 
 #[test]
+fn h_120_a_protected_cluster_outlives_its_time() {
+    let labelled = |value| {
+        json!({
+            "metadata": {"labels": {"k0smotron.io/deletion-protection": value}},
+            "spec": {"controlPlaneRef": {"apiGroup": "controlplane.cluster.x-k8s.io", "kind": "K0sControlPlane", "name": "c"}},
+        })
+    };
+    assert_refused(&plan_of::<HostedCluster>("1s", labelled("true")), "deletion-protection");
+    assert_refused(&plan_of::<cluster_api::Cluster>("1s", labelled("true")), "deletion-protection");
+    assert_eq!(plan_of::<cluster_api::Cluster>("1s", labelled("false")).effects.len(), 1);
+}
+
+#[test]
 fn h_67_zero_means_never() {
     assert_eq!(plan_of::<HostedCluster>("0s", json!({})), Plan::nothing("Settled", ""));
 }

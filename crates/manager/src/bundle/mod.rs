@@ -6,6 +6,7 @@
 mod deployment;
 pub mod extension;
 mod objects;
+mod protection;
 mod roles;
 mod webhooks;
 
@@ -159,6 +160,7 @@ pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     all.extend(objects::rest(bundle));
     all.push(deployment::of_manager(bundle, image));
     all.extend(webhooks::objects(bundle));
+    all.extend(protection::objects(bundle));
     for object in &mut all {
         objects::label(object, "manager", bundle.serves_cluster_api());
         if !bundle.is_provider() {

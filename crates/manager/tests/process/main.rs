@@ -20,6 +20,7 @@ mod leadership;
 mod managed_infrastructure;
 mod manual;
 mod oldest;
+mod protection;
 mod shutdown;
 mod standalone;
 mod time_to_live;

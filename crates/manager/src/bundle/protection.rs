@@ -1,0 +1,210 @@
+//! The admission policies that refuse to delete a protected cluster (H-120). They need no running manager.
+//!
+//! One policy judges objects by their own label. The others get each labelled Cluster in the namespace of the request as
+//! `params`, and judge what belongs to it. In a namespace without one, the API server evaluates no expression.
+
+use api::time_to_live::{DELETE_AFTER, DELETION_PROTECTION as LABEL};
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use serde_json::{Value, json};
+
+use super::{Bundle, NAMESPACE};
+
+/// On a PooledRemoteMachine; it begins with the name of its RemoteMachine.
+const USED_BY: &str = "k0smotron.io/used-by";
+
+const CLUSTER_API_GROUPS: [&str; 5] = [
+    "cluster.x-k8s.io",
+    "bootstrap.cluster.x-k8s.io",
+    "controlplane.cluster.x-k8s.io",
+    "infrastructure.cluster.x-k8s.io",
+    "k0smotron.io",
+];
+
+/// A deletion that has begun must end, and `clusterctl move` deletes only what it has copied.
+const GOES_ANYWAY: &str = "has(oldObject.metadata.deletionTimestamp) \
+    || 'clusterctl.cluster.x-k8s.io/delete-for-move' in oldObject.metadata.?annotations.orValue({}) \
+    || request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller'";
+
+/// Controllers are known by name, because a GitOps tool has all of their rights. clusterctl can change their namespace.
+const BY_CONTROLLER: &str = "request.userInfo.username in \
+    ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] \
+    || request.userInfo.username.matches(\
+    '^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)')";
+
+/// The policies and their bindings. A kind of cluster can only exist with the provider of control planes.
+pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
+    if matches!(bundle, Bundle::Bootstrap | Bundle::Infrastructure) {
+        return Vec::new();
+    }
+    let name = |part: &str| format!("k0smotron-deletion-protection{part}{}", bundle.suffix());
+    let mut all = labelled(&name(""));
+    all.extend(parts(&name("-hosted"), "k0smotron.io", &[]));
+    if bundle.serves_cluster_api() {
+        all.extend(parts(&name("-cluster-api"), "cluster.x-k8s.io", &[deletions(&CLUSTER_API_GROUPS, "*")]));
+    }
+    all.extend(time_is_over(&format!("k0smotron-delete-after{}", bundle.suffix())));
+    all
+}
+
+/// Warns of a new time to live that has already passed. Our webhooks see neither Clusters of Cluster API nor such changes.
+fn time_is_over(name: &str) -> Vec<Value> {
+    let time = |object: &str| format!("{object}.metadata.?annotations[?'{DELETE_AFTER}'].orValue('0s')");
+    let (new, old) = (time("object"), time("oldObject"));
+    let mut updates = deletions(&["cluster.x-k8s.io", "k0smotron.io"], "clusters");
+    updates["operations"] = json!(["UPDATE"]);
+    let unprotected = json!({"key": LABEL, "operator": "NotIn", "values": ["true"]});
+    let spec = json!({
+        // The controller reports a value that is no duration.
+        "failurePolicy": "Ignore",
+        "matchConstraints": {"objectSelector": {"matchExpressions": [unprotected]}, "resourceRules": [updates]},
+        "matchConditions": [{"name": "changes", "expression": format!("{new} != {old}")}],
+        "validations": [{
+            // CEL has no clock, but the API server has just noted the time of this write.
+            "expression": format!(
+                "duration({new}) == duration('0s') || dyn(object.metadata).managedFields.all(it, !has(it.time) \
+                 || timestamp(it.time) < timestamp(dyn(object.metadata).creationTimestamp) + duration({new}))"
+            ),
+            "message": format!(
+                "the time in annotation {DELETE_AFTER} counts from the creation of the cluster and is over, so the \
+                 cluster is due for deletion now"
+            ),
+        }],
+    });
+    let mut warning = binding(name, name, json!({}));
+    warning["spec"]["validationActions"] = json!(["Warn"]);
+    vec![policy(name, &spec), warning]
+}
+
+/// Protects the objects that have the label themselves.
+fn labelled(name: &str) -> Vec<Value> {
+    let rules = [
+        deletions(&CLUSTER_API_GROUPS, "*"),
+        deletions(&[""], "configmaps"),
+        deletions(&[""], "persistentvolumeclaims"),
+        deletions(&[""], "secrets"),
+    ];
+    let spec = json!({
+        "failurePolicy": "Fail",
+        "matchConstraints": {"objectSelector": protected(), "resourceRules": rules},
+        "validations": [{
+            // The garbage collector must not take a Cluster with its owner.
+            "expression": format!("{GOES_ANYWAY} || request.resource.resource != 'clusters' && ({BY_CONTROLLER})"),
+            "reason": "Forbidden",
+            "messageExpression": format!("'it is protected from deletion; to lift that, run `' + {}", label_it("-")),
+        }],
+    });
+    vec![policy(name, &spec), binding(name, name, json!({}))]
+}
+
+/// Protects the namespace and the parts of each labelled Cluster of this API group.
+fn parts(name: &str, group: &str, of_cluster_api: &[Value]) -> Vec<Value> {
+    let namespaces = json!({
+        "apiGroups": [""], "apiVersions": ["v1"], "resources": ["namespaces"], "operations": ["DELETE"],
+    });
+    let (secrets, claims) = (deletions(&[""], "secrets"), deletions(&[""], "persistentvolumeclaims"));
+    let always = [&[namespaces], of_cluster_api].concat();
+    let has = |key| json!({"matchExpressions": [{"key": key, "operator": "Exists"}]});
+    // With these selectors, the Secrets and PVCs of others do not even cause a look at the Clusters.
+    let mut selected = vec![
+        ("", always.clone(), json!({})),
+        ("-keys", vec![secrets.clone()], has(LABEL_CLUSTER_NAME)),
+        ("-volumes", vec![claims.clone()], json!({"matchLabels": {"app": "k0smotron"}})),
+    ];
+    if !of_cluster_api.is_empty() {
+        selected.push(("-ssh-keys", vec![secrets.clone()], has(takeover::back::KEY_IN_USE)));
+    }
+    let variables = [
+        ("cluster", "params.metadata.name".to_owned()),
+        ("labels", "oldObject.metadata.?labels.orValue({})".to_owned()),
+        ("owners", "oldObject.metadata.?ownerReferences.orValue([])".to_owned()),
+        ("isPart", is_part()),
+    ];
+    let spec = json!({
+        // Otherwise a missing CRD would stop deletions in all namespaces.
+        "failurePolicy": "Ignore",
+        "paramKind": {"apiVersion": format!("{group}/v1beta2"), "kind": "Cluster"},
+        "matchConstraints": {"resourceRules": ([always, vec![secrets, claims]].concat())},
+        "variables": variables.map(|(name, expression)| json!({"name": name, "expression": expression})),
+        "validations": [{
+            "expression": format!(
+                "{GOES_ANYWAY} || {BY_CONTROLLER} || has(params.metadata.deletionTimestamp) \
+                 || oldObject.metadata.uid == params.metadata.uid \
+                 || variables.labels[?'{LABEL}'].orValue('') == 'false' || !variables.isPart"
+            ),
+            "reason": "Forbidden",
+            "messageExpression": format!(
+                "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label \
+                 clusters.{group} ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' {LABEL}-`' \
+                 + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + {})",
+                label_it("=false --overwrite")
+            ),
+        }],
+    });
+    let bindings = selected.into_iter().map(|(part, rules, selector)| {
+        // Without a namespace, `paramRef` means that of the request; for a Namespace, that is itself.
+        let spec = json!({
+            "paramRef": {"selector": protected(), "parameterNotFoundAction": "Allow"},
+            "matchResources": {"resourceRules": rules, "objectSelector": selector},
+        });
+        binding(&format!("{name}{part}"), name, spec)
+    });
+    [policy(name, &spec)].into_iter().chain(bindings).collect()
+}
+
+/// Whether the cluster needs the object, and no controller would create it again.
+///
+/// The namespace of the manager is left out, because uninstalling deletes it. Objects with other owners are left to the
+/// controllers of infrastructure providers, whose names are not known. A pooled host names only its RemoteMachine.
+fn is_part() -> String {
+    format!(
+        "request.resource.resource == 'namespaces' ? oldObject.metadata.name != '{NAMESPACE}' \
+         : request.resource.resource == 'secrets' ? ['ca', 'etcd', 'proxy', 'sa', 'encryption', 'ssh-key']\
+         .exists(it, oldObject.metadata.name == variables.cluster + '-' + it) \
+         : request.resource.resource == 'persistentvolumeclaims' \
+         ? variables.labels[?'cluster'].orValue('') == variables.cluster \
+         : request.resource.resource == 'pooledremotemachines' \
+         ? oldObject.metadata.?annotations[?'{USED_BY}'].orValue('').startsWith(variables.cluster + '-') \
+         : (variables.labels[?'{LABEL_CLUSTER_NAME}'].orValue('') == variables.cluster \
+         || dyn(oldObject).?spec.?clusterName.orValue('') == variables.cluster \
+         || variables.owners.exists(it, it.uid == params.metadata.uid)) \
+         && (request.resource.group != 'k0smotron.io' || request.resource.resource == 'clusters') \
+         && variables.owners.all(it, it.kind == 'Cluster' || request.resource.resource != 'machines' \
+         && it.kind in ['K0smotronControlPlane', 'Machine', 'MachinePool'])"
+    )
+}
+
+/// An expression for the command that labels the object of the request, with the closing backtick.
+fn label_it(change: &str) -> String {
+    format!(
+        "'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) \
+         + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' {LABEL}{change}`'"
+    )
+}
+
+fn protected() -> Value {
+    json!({"matchLabels": {LABEL: "true"}})
+}
+
+/// With every version named, the API server converts nothing for the policy.
+fn deletions(groups: &[&str], resource: &str) -> Value {
+    json!({
+        "apiGroups": groups, "apiVersions": ["*"], "resources": [resource], "operations": ["DELETE"],
+        "scope": "Namespaced",
+    })
+}
+
+fn policy(name: &str, spec: &Value) -> Value {
+    json!({
+        "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy",
+        "metadata": {"name": name}, "spec": spec,
+    })
+}
+
+fn binding(name: &str, policy: &str, mut spec: Value) -> Value {
+    spec["policyName"] = policy.into();
+    spec["validationActions"] = json!(["Deny"]);
+    json!({
+        "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding",
+        "metadata": {"name": name}, "spec": spec,
+    })
+}

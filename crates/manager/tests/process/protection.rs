@@ -1,0 +1,254 @@
+//! Deletion protection (H-120), with the policies of `install.yaml`. No controller runs, so the tests add what controllers would.
+
+use anyhow::{Context as _, Result};
+use kube::Client;
+use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::core::GroupVersionKind;
+use manager::bundle::{Bundle, NAMESPACE};
+use serde_json::{Value, json};
+use testbed::control_plane::ControlPlaneOptions;
+
+use crate::bed::{Bed, account, eventually};
+use crate::example_files::{self, in_repository};
+
+const LABEL: &str = "k0smotron.io/deletion-protection";
+const CLUSTER_NAME: &str = "cluster.x-k8s.io/cluster-name";
+const COLLECTOR: &str = "system:serviceaccount:kube-system:generic-garbage-collector";
+const NAME: &str = "my-cluster";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h_120_a_protected_cluster_is_not_deleted() -> Result<()> {
+    story(ControlPlaneOptions::default()).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "downloads a second kube-apiserver; run sudo hack/test long"]
+async fn long_run_h_120_the_oldest_kubernetes_protects_clusters_too() -> Result<()> {
+    story(ControlPlaneOptions { oldest_apiserver: true, ..ControlPlaneOptions::default() }).await
+}
+
+async fn story(options: ControlPlaneOptions) -> Result<()> {
+    let bed = Bed::bare(options).await?;
+    bed.install(&testbed::yaml::read(&in_repository(Bundle::Everything.file()))?).await?;
+    // The policy for Cluster API lacks its kind so far.
+    a_hosted_cluster_keeps_its_keys_and_volumes(&bed).await?;
+    let plurals = ["clusters", "machines", "machinedeployments", "machinehealthchecks"];
+    bed.server.apply_crds(&testbed::cluster_api::crds_of(&plurals)?).await?;
+    a_prune_deletes_nothing(&bed, "hcp", "templates/cluster-template-hcp.yaml").await?;
+    a_prune_deletes_nothing(&bed, "machines", "templates/cluster-template.yaml").await?;
+    controllers_and_remedies_work(&bed, "machines").await?;
+    a_time_to_live_that_is_over_gets_a_warning(&bed).await?;
+    uninstalling_works(&bed).await
+}
+
+async fn a_hosted_cluster_keeps_its_keys_and_volumes(bed: &Bed) -> Result<()> {
+    let mut parts = Vec::new();
+    for (namespace, name) in [("shop", "shop"), ("shop", "shop-2"), ("other", "shop")] {
+        bed.apply(namespace_named(namespace)).await?;
+        let labels = if (namespace, name) == ("shop", "shop") { json!({LABEL: "true"}) } else { json!({}) };
+        bed.create_hosted(namespace, name, labels).await?;
+        let mut claim = object("v1", "PersistentVolumeClaim", namespace, &format!("data-{name}"));
+        claim["metadata"]["labels"] = json!({"app": "k0smotron", "cluster": name});
+        claim["spec"] =
+            json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+        let (ca, kubeconfig) = (secret(namespace, name, "ca"), secret(namespace, name, "kubeconfig"));
+        for it in [&claim, &ca, &kubeconfig] {
+            bed.apply(it.clone()).await?;
+        }
+        parts.push([object("k0smotron.io/v1beta2", "Cluster", namespace, name), claim, ca, kubeconfig]);
+    }
+    let [cluster, claim, ca, kubeconfig] = &parts[0];
+    let namespace = namespace_named("shop");
+    until_refused(bed, &namespace).await?;
+    for it in [cluster, claim, ca] {
+        until_refused(bed, it).await?;
+    }
+    for it in parts[1..].iter().flatten().chain([kubeconfig, &namespace_named("other")]) {
+        assert_eq!(refusal(&bed.admin, it).await?, None, "{it}");
+    }
+    let all = api(&bed.admin, claim).delete_collection(&dry(), &ListParams::default()).await;
+    assert!(all.is_err(), "{all:?}");
+    let collector = bed.server.client_as(COLLECTOR, &["system:masters"]).await?;
+    assert!(refusal(&collector, cluster).await?.is_some());
+
+    follow(bed, &refusal(&bed.admin, claim).await?.context("not refused")?)?;
+    assert_eq!(refusal(&bed.admin, claim).await?, None);
+    assert!(refusal(&bed.admin, ca).await?.is_some());
+    follow(bed, &refusal(&bed.admin, &namespace).await?.context("not refused")?)?;
+    for it in [cluster, ca, &namespace] {
+        eventually("it is lifted", || async { Ok(refusal(&bed.admin, it).await?.is_none()) }).await?;
+    }
+
+    let mut other = secret("shop", "shop", "backup-key");
+    other["metadata"]["labels"] = json!({LABEL: "true"});
+    bed.apply(other.clone()).await?;
+    follow(bed, &refusal(&bed.admin, &other).await?.context("not refused")?)?;
+    assert_eq!(refusal(&bed.admin, &other).await?, None);
+    Ok(())
+}
+
+async fn a_prune_deletes_nothing(bed: &Bed, namespace: &str, template: &str) -> Result<()> {
+    bed.apply(namespace_named(namespace)).await?;
+    let mut all = example_files::objects(template)?;
+    let mut owner = Value::Null;
+    for it in &mut all {
+        it["metadata"]["namespace"] = namespace.into();
+        let metadata = match it["kind"].as_str().unwrap() {
+            "Cluster" => json!({"labels": {LABEL: "true"}}),
+            "Secret" => json!({"labels": {"k0smotron.io/key-in-use": ""}}),
+            "PooledRemoteMachine" => json!({"annotations": {"k0smotron.io/used-by": "my-cluster-x7k2p/1"}}),
+            "Machine" | "MachineDeployment" | "MachineHealthCheck" => json!({}),
+            "RemoteMachine" | "K0sWorkerConfig" => owned_by("Machine"),
+            _ => json!({"ownerReferences": [owner]}),
+        };
+        k0s::merge(&mut it["metadata"], metadata);
+        bed.apply(it.clone()).await?;
+        if it["kind"] == "Cluster" {
+            let uid = api(&bed.admin, it).get(NAME).await?.metadata.uid;
+            owner = json!({"apiVersion": it["apiVersion"], "kind": "Cluster", "name": NAME, "uid": uid});
+        }
+    }
+    all.push(secret(namespace, NAME, "ca"));
+    bed.apply(secret(namespace, NAME, "ca")).await?;
+    until_refused(bed, &namespace_named(namespace)).await?;
+    for it in &all {
+        let refused = api(&bed.admin, it).delete(name(it), &DeleteParams::background()).await;
+        assert!(refused.is_err_and(|error| error.to_string().contains(LABEL)), "{it}");
+    }
+    // This is how clusterctl marks what it has moved.
+    let moved = json!({"metadata": {"annotations": {"clusterctl.cluster.x-k8s.io/delete-for-move": ""}}});
+    for it in &all {
+        api(&bed.admin, it).patch(name(it), &PatchParams::default(), &Patch::Merge(&moved)).await?;
+        assert_eq!(refusal(&bed.admin, it).await?, None, "{it}");
+    }
+    Ok(())
+}
+
+async fn controllers_and_remedies_work(bed: &Bed, namespace: &str) -> Result<()> {
+    let hcp = example_files::objects("templates/cluster-template-hcp.yaml")?;
+    let create = async |kind: &str, name: &str, metadata: Value| {
+        let mut it = hcp.iter().find(|it| it["kind"] == kind).unwrap().clone();
+        it["metadata"] = metadata;
+        k0s::merge(&mut it["metadata"], json!({"name": name, "namespace": namespace}));
+        bed.apply(it.clone()).await.map(|()| it)
+    };
+    for owner in ["MachineSet", "K0sControlPlane", "MachinePool"] {
+        let machine = create("Machine", &owner.to_lowercase(), owned_by(owner)).await?;
+        assert_eq!(refusal(&bed.admin, &machine).await?, None, "{owner}");
+    }
+    let neighbour = create("RemoteMachine", "neighbour", json!({"labels": {CLUSTER_NAME: "other"}})).await?;
+    assert_eq!(refusal(&bed.admin, &neighbour).await?, None);
+    let host = create("RemoteMachine", "host", owned_by("Machine")).await?;
+    assert!(refusal(&bed.admin, &host).await?.is_some());
+    for user in ["system:serviceaccount:capi-system:capi-manager", COLLECTOR, &account(Bundle::ControlPlane)]
+    {
+        let controller = bed.server.client_as(user, &["system:masters"]).await?;
+        assert_eq!(refusal(&controller, &host).await?, None, "{user}");
+    }
+    // What clusterctl has deleted protects nothing any more, although a finalizer keeps it.
+    let cluster = object("cluster.x-k8s.io/v1beta2", "Cluster", namespace, NAME);
+    let (clusters, kept) =
+        (api(&bed.admin, &cluster), json!({"metadata": {"finalizers": ["example.com/a"]}}));
+    clusters.patch(NAME, &PatchParams::default(), &Patch::Merge(kept)).await?;
+    clusters.delete(NAME, &DeleteParams::background()).await?;
+    eventually("the host can go", || async { Ok(refusal(&bed.admin, &host).await?.is_none()) }).await
+}
+
+async fn a_time_to_live_that_is_over_gets_a_warning(bed: &Bed) -> Result<()> {
+    let reference =
+        json!({"apiGroup": "controlplane.cluster.x-k8s.io", "kind": "K0sControlPlane", "name": "a"});
+    let mut trial = object("cluster.x-k8s.io/v1beta2", "Cluster", "other", "trial");
+    trial["spec"] = json!({"controlPlaneRef": reference});
+    bed.apply(trial).await?;
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    for (cluster, namespace, time, warns) in [
+        ("clusters.k0smotron.io/shop", "other", "1s", true),
+        ("clusters.k0smotron.io/shop", "other", "8h", false),
+        ("clusters.k0smotron.io/shop", "other", "0s", false),
+        ("clusters.k0smotron.io/shop", "other", "soon", false),
+        ("clusters.cluster.x-k8s.io/trial", "other", "1s", true),
+        ("clusters.cluster.x-k8s.io/my-cluster", "hcp", "1s", false),
+    ] {
+        let annotation = format!("k0smotron.io/delete-after={time}");
+        let flags = ["--dry-run=server", "--warnings-as-errors"];
+        let said =
+            bed.server.kubectl(&[&["annotate", cluster, "-n", namespace, &annotation], &flags[..]].concat());
+        let warning = said.err().map(|error| error.to_string());
+        assert_eq!(
+            warning.as_ref().map(|it| it.contains("is over")),
+            warns.then_some(true),
+            "{time}: {warning:?}"
+        );
+    }
+    Ok(())
+}
+
+async fn uninstalling_works(bed: &Bed) -> Result<()> {
+    bed.create_hosted(NAMESPACE, "near", json!({LABEL: "true"})).await?;
+    bed.apply(secret(NAMESPACE, "near", "ca")).await?;
+    until_refused(bed, &secret(NAMESPACE, "near", "ca")).await?;
+    assert_eq!(refusal(&bed.admin, &namespace_named(NAMESPACE)).await?, None);
+    bed.server.kubectl(&["delete", "crd", "clusters.k0smotron.io", "--timeout=2m"]).map(drop)
+}
+
+fn object(version: &str, kind: &str, namespace: &str, name: &str) -> Value {
+    json!({"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": namespace}})
+}
+
+fn namespace_named(name: &str) -> Value {
+    json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+}
+
+fn secret(namespace: &str, cluster: &str, purpose: &str) -> Value {
+    let mut secret = object("v1", "Secret", namespace, &format!("{cluster}-{purpose}"));
+    secret["metadata"]["labels"] = json!({CLUSTER_NAME: cluster});
+    secret
+}
+
+fn owned_by(kind: &str) -> Value {
+    let owner =
+        json!({"apiVersion": "example.com/v1", "kind": kind, "name": "a", "uid": "1", "controller": true});
+    json!({"labels": {CLUSTER_NAME: NAME}, "ownerReferences": [owner]})
+}
+
+fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap()
+}
+
+fn api(client: &Client, object: &Value) -> Api<DynamicObject> {
+    let version = object["apiVersion"].as_str().unwrap();
+    let (group, version) = version.split_once('/').unwrap_or(("", version));
+    let kind =
+        ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, object["kind"].as_str().unwrap()));
+    match object["metadata"]["namespace"].as_str() {
+        Some(namespace) => Api::namespaced_with(client.clone(), namespace, &kind),
+        None => Api::all_with(client.clone(), &kind),
+    }
+}
+
+fn dry() -> DeleteParams {
+    DeleteParams { dry_run: true, ..DeleteParams::background() }
+}
+
+/// Why the object cannot be deleted. It stays in any case.
+async fn refusal(client: &Client, object: &Value) -> Result<Option<String>> {
+    match api(client, object).delete(name(object), &dry()).await {
+        Err(kube::Error::Api(status)) if status.code == 403 => Ok(Some(status.message.clone())),
+        other => Ok(other.map(|_| None)?),
+    }
+}
+
+/// The API server takes a moment to load policies, and half a minute to find a new kind.
+async fn until_refused(bed: &Bed, object: &Value) -> Result<()> {
+    eventually(&format!("the deletion of {} is refused", name(object)), || async {
+        Ok(refusal(&bed.admin, object).await?.is_some())
+    })
+    .await
+}
+
+/// Runs the last command in a refusal.
+fn follow(bed: &Bed, refusal: &str) -> Result<()> {
+    println!("{refusal}");
+    let command = refusal.rsplit('`').nth(1).and_then(|it| it.strip_prefix("kubectl "));
+    bed.server.kubectl(&command.context(refusal.to_owned())?.split(' ').collect::<Vec<_>>()).map(drop)
+}
