@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use api::HostedCluster;
+use api::time_to_live::DELETION_PROTECTION;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use futures::future::{join_all, try_join_all};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
@@ -33,6 +34,9 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     // A mistake in one name deletes nothing.
     let found = try_join_all(options.names.iter().map(|target| find(management, target))).await?;
     let chosen = found.iter().map(to_delete).collect::<Result<Vec<_>>>()?;
+    for (kind, object) in &chosen {
+        ensure_unprotected(kind, object, |verb, rest| management.kubectl(verb, rest))?;
+    }
     let each = found.iter().zip(chosen).map(async |(found, (kind, object))| {
         management.delete(&kind, object).await?;
         if let Some(path) = found.hosted.as_ref().and_then(|it| crate::access::lasting_path(it).ok()) {
@@ -76,6 +80,21 @@ fn to_delete(found: &Found) -> Result<(ApiResource, &Value)> {
         );
     }
     Ok((kind::<HostedCluster>(), hosted))
+}
+
+/// The API server would refuse too, but only after the other clusters of the command are gone.
+fn ensure_unprotected(
+    kind: &ApiResource,
+    object: &Value,
+    kubectl: impl Fn(&str, &str) -> String,
+) -> Result<()> {
+    let name = name(object);
+    ensure!(
+        label(object, DELETION_PROTECTION) != Some("true") || is_deleting(object),
+        "cluster {name} is protected from deletion, so nothing was deleted; to lift that, run `{}`",
+        kubectl(&format!("label {}.{}", kind.plural, kind.group), &format!("{name} {DELETION_PROTECTION}-"))
+    );
+    Ok(())
 }
 
 /// Waits for the end of a deletion, and shows its steps.
@@ -199,5 +218,20 @@ mod tests {
         assert!(what_is_kept(&[&claim], Some(&secrets)).ends_with("CAs in Secret data-kmc-one-cas"));
         assert!(what_is_kept(&[&claim], Some(&secrets[..1])).contains("no copy of its CAs"));
         assert!(!what_is_kept(&[&claim], None).contains("CAs"));
+    }
+
+    #[test]
+    fn h_120_a_protected_cluster_is_refused_with_the_command_that_lifts_it() {
+        let refusal = |value| {
+            let cluster = json!({"metadata": {"name": "shop", "labels": {DELETION_PROTECTION: value}}});
+            ensure_unprotected(&kind::<HostedCluster>(), &cluster, |verb, rest| format!("{verb} {rest}"))
+                .err()
+        };
+        let text = refusal("true").unwrap().to_string();
+        assert!(
+            text.ends_with("`label clusters.k0smotron.io shop k0smotron.io/deletion-protection-`"),
+            "{text}"
+        );
+        assert!(refusal("false").is_none());
     }
 }

@@ -12,17 +12,18 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use api::Snapshot;
+use api::time_to_live::DELETION_PROTECTION;
 use cluster_api::Machine;
 use cluster_api::names::LABEL_CONTROL_PLANE;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
-use kube::api::ApiResource;
+use kube::api::{ApiResource, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use crate::backup::{self, is_stored};
 use crate::control_plane::ControlPlane;
 use crate::find::Target;
 use crate::management::{Management, kind};
-use crate::object::{is_deleting, members_of, name, text};
+use crate::object::{is_deleting, members_of, name, text, uid};
 use crate::output::{self, Progress};
 use course::{Course, Next};
 
@@ -171,9 +172,22 @@ async fn discard(
         return Ok(false);
     }
     for object in &all {
-        management.delete(kind, object).await?;
+        delete_even_if_protected(management, kind, object).await?;
     }
     Ok(true)
+}
+
+/// The user has agreed to lose this object, so its protection is lifted. The rest of the cluster keeps it.
+async fn delete_even_if_protected(management: &Management, kind: &ApiResource, object: &Value) -> Result<()> {
+    match management.delete(kind, object).await {
+        Err(error) if format!("{error:#}").contains(DELETION_PROTECTION) => {
+            let lifted = json!({"metadata": {"uid": uid(object), "labels": {DELETION_PROTECTION: "false"}}});
+            let (api, options) = (management.api(kind), PatchParams::default());
+            api.patch(name(object), &options, &Patch::Merge(lifted)).await.context(error)?;
+            management.delete(kind, object).await
+        }
+        other => other,
+    }
 }
 
 /// Without a terminal the answer is no.

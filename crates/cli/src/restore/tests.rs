@@ -186,3 +186,28 @@ fn a_snapshot_without_keys_gets_a_warning_in_a_cluster_that_has_ours() {
     };
     assert_eq!([(json!({}), 1), (json!({}), 2), (Value::Null, 1)].map(warns), [true, false, false]);
 }
+
+#[tokio::test]
+async fn h_120_only_a_refusal_by_the_protection_lifts_it() {
+    let claim = serde_json::json!({"metadata": {"name": "data", "uid": "1"}});
+    for (refusal, expected) in [
+        ("run `kubectl label k0smotron.io/deletion-protection=false`", &["DELETE", "PATCH", "DELETE"][..]),
+        ("the user cannot delete it", &["DELETE"]),
+    ] {
+        let (record, requests) = std::sync::mpsc::channel();
+        let (mut is_first, object) = (true, claim.clone());
+        let server = tower::service_fn(move |request: http::Request<kube::client::Body>| {
+            record.send(request.method().to_string()).unwrap();
+            let refused = serde_json::json!({"status": "Failure", "code": 403, "message": refusal});
+            let (code, body) = if std::mem::take(&mut is_first) { (403, &refused) } else { (200, &object) };
+            let body = kube::client::Body::from(body.to_string().into_bytes());
+            std::future::ready(http::Response::builder().status(code).body(body))
+        });
+        let client = kube::Client::new(server, "n");
+        let management = super::Management { client, namespace: "n".into(), flags: String::new() };
+        let claims = super::kind::<super::PersistentVolumeClaim>();
+        let deleted = super::delete_even_if_protected(&management, &claims, &claim).await;
+        assert_eq!(requests.try_iter().collect::<Vec<_>>(), expected);
+        assert_eq!(deleted.is_ok(), expected.len() > 1, "{deleted:?}");
+    }
+}
