@@ -15,8 +15,10 @@ use crate::support::{TIMEOUT, TestRun, WITHOUT_NODES, hosted_ready};
 
 const STEPS: &str = "create,lose,restore,undo,bucket,new-cas,delete";
 const PRODUCTION: &str = "docs/production.md";
-const NEW_NAMESPACE: &str =
-    "kubectl delete namespace drill --ignore-not-found; kubectl create namespace drill";
+/// The API server sees a moment later that the protection is lifted.
+const DELETE_NAMESPACE: &str = "kubectl label kmc --all k0smotron.io/deletion-protection-
+until kubectl delete namespace drill --ignore-not-found --dry-run=server; do sleep 1; done
+kubectl delete namespace drill --ignore-not-found";
 
 pub async fn run(shared: &TestRun) -> Result<()> {
     let run = &shared.within("drill", shared.bed.k0s.clone())?;
@@ -38,7 +40,7 @@ pub async fn run(shared: &TestRun) -> Result<()> {
             reader.types("kubectl k0smotron kubeconfig shop >known.kubeconfig").await?;
             reader.finds_the_cluster_whole().await
         }
-        "delete" => reader.types("kubectl delete namespace drill").await,
+        "delete" => reader.types(DELETE_NAMESPACE).await,
         _ => bail!("K0SMOTRON_ONLY: there is no step {name}; use {STEPS}"),
     };
     steps(run, STEPS, step).await
@@ -52,7 +54,8 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     async fn creates_the_cluster(&self) -> Result<()> {
-        self.types(&format!("{NEW_NAMESPACE}; rm -f identity.txt")).await?;
+        self.types(&format!("{DELETE_NAMESPACE}; kubectl create namespace drill; rm -f identity.txt"))
+            .await?;
         self.types(&blocks("docs/backup.md", "Setup", "sh run")?).await?;
         let mut cluster: Value = serde_saphyr::from_str(&blocks(PRODUCTION, "Create it", "yaml")?)?;
         // A fixed address takes the place of the DNS record.
@@ -67,12 +70,23 @@ impl Reader<'_> {
         k0s::merge(&mut cluster["spec"], of_the_bed);
         fs::write(self.home.join("shop.yaml"), cluster.to_string())?;
         self.types(&blocks(PRODUCTION, "Create it", "sh run")?).await?;
+        for refused in [
+            "k0smotron down shop",
+            "delete --dry-run=server -f shop.yaml",
+            "delete --dry-run=server namespace drill",
+            "delete --dry-run=server secret shop-ca",
+            "delete --dry-run=server pvc -l cluster=shop",
+        ] {
+            self.types(&format!("(kubectl {refused} 2>&1 || true) | grep 'is protected from deletion'"))
+                .await?;
+        }
         self.types("kubectl k0smotron kubeconfig shop >known.kubeconfig").await
     }
 
     async fn undoes_a_restore_over_deleted_volumes(&self) -> Result<()> {
         self.types(
             r#"kubectl k0smotron connect shop -- kubectl create configmap unsaved
+kubectl label pvc -l cluster=shop,component=etcd k0smotron.io/deletion-protection=false
 kubectl delete pvc -l cluster=shop,component=etcd --wait=false
 kubectl wait kmc/shop --for 'jsonpath={.status.conditions[?(@.type=="Resilient")].reason}=VolumesDeleted'
 kubectl k0smotron restore shop --from drill --yes
@@ -90,7 +104,7 @@ kubectl k0smotron connect shop -- kubectl get configmap unsaved",
     }
 
     async fn restores_from_the_bucket(&self) -> Result<()> {
-        self.types(NEW_NAMESPACE).await?;
+        self.types(&format!("{DELETE_NAMESPACE}; kubectl create namespace drill")).await?;
         let files = self.store.list(BUCKET)?;
         let manifest = files.iter().find(|it| it.contains("/shop/drill-") && it.ends_with("yaml"));
         let manifest = manifest.with_context(|| format!("the drill's Snapshot is not among {files:?}"))?;
