@@ -128,6 +128,26 @@ groups:
       summary: PVCs of {{ $labels.namespace }}/{{ $labels.cluster }} have been deleted, and their data ends with their pods.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronvolumesdeleted
 
+  - alert: K0smotronNotResilient
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{type="Resilient", status="False", reason!="VolumesDeleted"})
+      unless on (namespace, cluster) cluster:k0smotron_resting:max
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: The control plane of {{ $labels.namespace }}/{{ $labels.cluster }} depends on one node or zone.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronnotresilient
+
+  - alert: K0smotronPausedTooLong
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{type="Paused", status="True"})
+      unless on (namespace, cluster) k0smotron_object_condition{reason="Hibernated"}
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: The cluster {{ $labels.namespace }}/{{ $labels.cluster }} has been paused for an hour, so it is not repaired and most alerts are muted.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronpausedtoolong
+
   - alert: K0smotronDatabaseAlmostFull
     expr: max by (namespace, cluster) (k0smotron_database_size_bytes / k0smotron_database_limit_bytes) > 0.7
     for: 5m

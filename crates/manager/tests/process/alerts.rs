@@ -49,6 +49,7 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
     let expiring = cluster("certificate_expiry_timestamp_seconds", "9e7x10 1e6x90 9e7x40");
     let overdue = cluster("backup_due_timestamp_seconds", "600x101 9e7x40");
     let doomed = || condition("Resilient", "False", "VolumesDeleted");
+    let paused = |values| cluster("object_condition type='Paused',status='True',reason='Paused'", values);
     let asleep = cluster("object_condition type='Available',status='False',reason='Hibernated'", ALWAYS);
     vec![
         ("NoLeader", vec![second(ours, ALWAYS), second(lease, "1x10 0x90 1x40")]),
@@ -83,9 +84,12 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
         ("", etcd("2x140", "2x140")),
         ("", etcd(ALWAYS, ALWAYS)),
         ("VolumesDeleted", vec![doomed()]),
-        ("VolumesDeleted", vec![doomed(), condition("Paused", "True", "Paused")]),
+        ("VolumesDeleted", vec![doomed(), paused("_x61 1x40 stale")]),
         ("", vec![doomed(), condition("Deleting", "True", "Deleting")]),
-        ("", vec![condition("Resilient", "False", "NodeAddress")]),
+        ("NotResilient", vec![condition("Resilient", "False", "NodeAddress")]),
+        ("NotResilient", vec![condition("Resilient", "False", "QuorumInOnePlace")]),
+        ("PausedTooLong", vec![paused(DURING), down(), condition("Resilient", "False", "NodeAddress")]),
+        ("", vec![paused(DURING), condition("Available", "False", "Hibernated")]),
         (
             "DatabaseAlmostFull",
             vec![
