@@ -54,18 +54,16 @@ pub(super) async fn act(
     seen: &Observed,
     action: &Action,
 ) -> anyhow::Result<bool> {
-    let situation = match (Situation::of(seen), action) {
-        (Ok(situation), _) => situation,
-        // A deletion needs no valid spec.
-        (Err(_), Action::KeepCas(cas)) => return kept_cas::keep(hosted, reconcile, seen, cas).await,
-        (Err(errors), _) => bail!("the spec is invalid: {}", ValidationError::join(&errors)),
-    };
+    // A deletion does this too, and needs no valid spec.
+    if *action == Action::KEEP_CAS {
+        return kept_cas::keep(hosted, reconcile, seen).await;
+    }
+    let situation = Situation::of(seen)
+        .map_err(|errors| anyhow!("the spec is invalid: {}", ValidationError::join(&errors)))?;
     let wanted = &situation.wanted;
     let actor = Actor { hosted, reconcile, seen, wanted, situation: &situation };
     match action {
         Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
-        Action::KeepCas(cas) => kept_cas::keep(hosted, reconcile, seen, cas).await,
-        Action::ReuseCas(cas) => actor.reuse_cas(cas).await,
         Action::WriteConfig(name) => actor.write_config(name).await,
         Action::WriteWorkerProxy => actor.write_worker_proxy().await,
         Action::WriteMetricsClient => {
@@ -133,9 +131,10 @@ impl Actor<'_> {
     ) -> anyhow::Result<bool> {
         let Self { hosted, reconcile, seen, wanted, .. } = *self;
         let now = reconcile.now;
-        let purposes: Vec<_> = cas.iter().copied().map(purpose).collect();
+        let generated = self.reuse_cas(cas).await?;
+        let purposes: Vec<_> = generated.iter().copied().map(purpose).collect();
         let mut etcd_ca = None;
-        for (ca, pair) in cas.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
+        for (ca, pair) in generated.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
             reconcile.create_new(&secrets::ca(wanted, *ca, &pair)).await?;
             if *ca == CertificateType::Etcd {
                 etcd_ca = Some((pair.certificate.into_bytes(), Some(pair.key.expose().to_vec())));

@@ -22,8 +22,8 @@ pub(super) async fn keep(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
     seen: &Observed,
-    cas: &[CertificateType],
 ) -> anyhow::Result<bool> {
+    let cas = kept_cas::due(seen).context("the copy of the CAs is up to date")?;
     let (origin, name) = (&seen.origin, kept_cas::name(seen).context("the PVCs are gone")?);
     let found = hosted.read_secret(&origin.namespace, &name).await?;
     if found.as_ref().is_some_and(|it| !it.labels().contains_key(CLUSTER_UID)) {
@@ -32,10 +32,10 @@ pub(super) async fn keep(
     }
     let mut data = Vec::new();
     for ca in cas {
-        let secret = seen.spec.certificate_secret(&origin.name, *ca);
+        let secret = seen.spec.certificate_secret(&origin.name, ca);
         let (certificate, key) = keys::read_ca(hosted.context.client(), &origin.namespace, &secret).await?;
         let key = key.with_context(|| format!("Secret {secret} has no tls.key"))?;
-        data.extend(secrets::kept_entries(*ca).into_iter().zip([certificate, key]));
+        data.extend(secrets::kept_entries(ca).into_iter().zip([certificate, key]));
     }
     let mut copy = secrets::kept(origin, &name, data, kept_cas::owners(seen));
     if found.is_none() {
@@ -48,11 +48,17 @@ pub(super) async fn keep(
 }
 
 impl Actor<'_> {
-    pub(super) async fn reuse_cas(&self, cas: &[CertificateType]) -> anyhow::Result<bool> {
+    /// Takes the CAs of reused data from the copy, and returns those that must still be generated.
+    pub(super) async fn reuse_cas(&self, cas: &[CertificateType]) -> anyhow::Result<Vec<CertificateType>> {
+        let (reused, others): (Vec<_>, Vec<_>) =
+            cas.iter().partition(|ca| kept_cas::is_reused(self.seen, **ca));
+        if reused.is_empty() {
+            return Ok(others);
+        }
         let copy = kept_cas::copy(self.seen).context("no CAs are kept")?;
         let found = self.hosted.read_secret(&self.seen.origin.namespace, &copy.name).await?;
         let mut data = found.and_then(|it| it.data).unwrap_or_default();
-        for ca in cas {
+        for ca in &reused {
             let [certificate, key] = secrets::kept_entries(*ca).map(|entry| data.remove(&entry));
             let (certificate, key) = certificate
                 .zip(key)
@@ -63,6 +69,6 @@ impl Actor<'_> {
             };
             self.reconcile.create_new(&secrets::ca(self.wanted, *ca, &pair)).await?;
         }
-        Ok(true)
+        Ok(others)
     }
 }

@@ -19,15 +19,17 @@ use crate::cluster::rules::storage::kept_cas;
 use crate::cluster::situation::Situation;
 
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
+    let seen = situation.seen;
     // The cache may still show the PVCs that a user has deleted in order to start empty.
-    plan.disruptive |= plan.effects.iter().any(|it| matches!(it, Effect::Act(Action::ReuseCas(_))));
+    plan.disruptive |= plan.effects.iter().any(|effect| {
+        matches!(effect, Effect::Act(Action::MakeKeys { cas, .. }) if cas.iter().any(|ca| kept_cas::is_reused(seen, *ca)))
+    });
     if !matches!(
         step,
         Step::Wait(..) | Step::Settled | Step::Membership(MemberStep::Record(_) | MemberStep::Resize(_))
     ) {
         return;
     }
-    let seen = situation.seen;
     // At its deletion the spec may name another storage, which was never followed.
     plan.independent.extend(mark(seen).filter(|_| has_lasting_data(seen)));
     // The copy keeps the CAs that workers trust, whatever has taken their place.
@@ -67,11 +69,10 @@ pub(super) fn keep_cas(seen: &Observed) -> Option<Effect<Action>> {
     if seen.deleting && seen.other_finalizers.iter().any(|it| it == "foregroundDeletion") {
         return None;
     }
-    let cas = kept_cas::due(seen)?;
-    if cas.is_empty() {
+    if kept_cas::due(seen)?.is_empty() {
         return kept_cas::copy(seen).map(|copy| remove::<Secret>(seen, &copy.name, &copy.uid));
     }
-    Some(Effect::Act(Action::KeepCas(cas)))
+    Some(Effect::Act(Action::KEEP_CAS))
 }
 
 pub(super) fn cas_kept(seen: &Observed) -> Option<Event> {

@@ -21,7 +21,7 @@ use crate::cluster::objects::{etcd, manifests, routes, script, service};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::spec::accepted;
-use crate::cluster::rules::storage::{claims, kept_cas, retention};
+use crate::cluster::rules::storage::{claims, retention};
 use crate::cluster::rules::{mode::Mode, permits::Set, pods::budgets};
 use crate::cluster::situation::{Situation, former_routes};
 
@@ -32,13 +32,9 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     if let Some(repository) = &situation.wanted.image_to_record {
         effects.push(annotate_cluster(situation.seen, &json!({UNPACKED_IMAGE: repository})));
     }
-    let (reused, cas): (Vec<_>, Vec<_>) =
-        situation.certificates.missing.iter().partition(|ca| kept_cas::is_reused(situation.seen, **ca));
-    if !reused.is_empty() {
-        effects.push(Effect::Act(Action::ReuseCas(reused)));
-    }
-    let certificates = situation.certificates.due.clone();
+    let (cas, certificates) = (&situation.certificates.missing, &situation.certificates.due);
     if !cas.is_empty() || !certificates.is_empty() {
+        let (cas, certificates) = (cas.clone(), certificates.clone());
         effects.push(Effect::Act(Action::MakeKeys { cas, certificates }));
     }
     effects

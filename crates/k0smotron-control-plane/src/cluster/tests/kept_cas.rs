@@ -1,22 +1,32 @@
 //! Kept data keeps its CAs, and only a cluster that reuses the data gets them (H-9).
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use reconcile::Effect;
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{effects, named, with_spec};
 use crate::cluster::model::facts::{SecretFact, Seen};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::storage::kept_cas::{due, is_reused};
 
 const COPY: &str = "etcd-data-kmc-one-etcd-cas";
 const ALL: [&str; 4] = ["ca", "proxy", "sa", "etcd"];
-const KEEPS_ALL: &str = "KeepCas([Ca, Proxy, Sa, Etcd])";
+const KEEPS_ALL: &str = "keep [Ca, Proxy, Sa, Etcd]";
 
 /// What a plan does about CAs.
 fn steps(seen: &Observed) -> Vec<String> {
-    let is_about_cas = |it: &String| it.contains("Cas(") || it.starts_with("MakeKeys") || it.contains(COPY);
-    let all = effects(&plan(seen)).into_iter().filter(is_about_cas);
-    all.map(|it| it.split(", certificates").next().unwrap().to_owned()).collect()
+    let plan = plan(seen);
+    let acts = plan.all_effects().filter_map(|effect| match effect {
+        Effect::Act(action) if *action == Action::KEEP_CAS => Some(format!("keep {:?}", due(seen).unwrap())),
+        Effect::Act(Action::MakeKeys { cas, .. }) => {
+            let (reused, new): (Vec<&_>, Vec<&_>) = cas.iter().partition(|ca| is_reused(seen, **ca));
+            Some(format!("reuse {reused:?}, generate {new:?}"))
+        }
+        _ => None,
+    });
+    acts.chain(effects(&plan).into_iter().filter(|it| it.contains(COPY))).collect()
 }
 
 fn secret<'a>(seen: &'a mut Observed, name: &str) -> &'a mut Seen<SecretFact> {
@@ -72,7 +82,8 @@ fn cas_of_a_former_release_are_copied_only_at_the_deletion() {
     let mut seen = settled(ETCD);
     assert!(steps(&seen).is_empty());
     seen.deleting = true;
-    assert_eq!(effects(&plan(&seen)), [KEEPS_ALL, "delete StatefulSet kmc-one"]);
+    assert_eq!(steps(&seen), [KEEPS_ALL]);
+    assert_eq!(effects(&plan(&seen))[1..], ["delete StatefulSet kmc-one"]);
     for finalizer in ["orphan", "foregroundDeletion"] {
         seen.other_finalizers = vec![finalizer.into()];
         assert!(steps(&seen).is_empty(), "{finalizer}");
@@ -102,7 +113,7 @@ fn the_copy_follows_the_cas_and_the_pvcs_but_outlasts_a_lost_ca() {
 fn cas_of_the_user_are_not_copied() {
     let mut seen = with_copy(settled(ETCD));
     secret(&mut seen, "one-ca").controller = None;
-    assert_eq!(steps(&seen), ["KeepCas([Proxy, Sa, Etcd])"]);
+    assert_eq!(steps(&seen), ["keep [Proxy, Sa, Etcd]"]);
     for ca in ALL {
         secret(&mut seen, &format!("one-{ca}")).controller = None;
     }
@@ -116,14 +127,14 @@ fn a_cluster_that_reuses_the_data_gets_the_cas_that_it_lacks() {
     assert!(steps(&waits).is_empty());
 
     let mut seen = namesake(ETCD, true);
-    assert_eq!(steps(&seen), ["ReuseCas([Ca, Proxy, Sa, Etcd])", "MakeKeys { cas: []"]);
+    assert_eq!(steps(&seen), ["reuse [Ca, Proxy, Sa, Etcd], generate []"]);
     assert!(plan(&seen).disruptive, "the cache may still show PVCs that are deleted");
     // As after a restore from a backup.
     secret(&mut seen, COPY).owners.clear();
     // A user has brought it, or the manager was killed after the first one.
     seen.secrets.push(secret(&mut settled(ETCD), "one-ca").clone());
     secret(&mut seen, "one-ca").controller = None;
-    assert_eq!(steps(&seen), ["ReuseCas([Proxy, Sa, Etcd])", "MakeKeys { cas: []"]);
+    assert_eq!(steps(&seen), ["reuse [Proxy, Sa, Etcd], generate []"]);
 }
 
 #[test]
@@ -132,9 +143,9 @@ fn an_empty_namesake_gets_new_cas_although_the_copy_still_exists() {
     for claim in &mut seen.claims {
         (claim.uid, claim.labels) = ("with other data".into(), [].into());
     }
-    assert_eq!(steps(&seen), ["MakeKeys { cas: [Ca, Proxy, Sa, Etcd]"]);
+    assert_eq!(steps(&seen), ["reuse [], generate [Ca, Proxy, Sa, Etcd]"]);
     seen.claims.clear();
-    assert_eq!(steps(&seen), ["MakeKeys { cas: [Ca, Proxy, Sa, Etcd]"]);
+    assert_eq!(steps(&seen), ["reuse [], generate [Ca, Proxy, Sa, Etcd]"]);
     let other_storage = namesake("version: v1.36.3+k0s.2\nstorage: {type: kine}", true);
-    assert_eq!(steps(&other_storage), ["MakeKeys { cas: [Ca, Proxy, Sa]"]);
+    assert_eq!(steps(&other_storage), ["reuse [], generate [Ca, Proxy, Sa]"]);
 }

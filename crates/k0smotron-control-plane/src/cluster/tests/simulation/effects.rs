@@ -183,6 +183,17 @@ impl World {
         let situation = || Situation::of(seen).unwrap();
         let ca = |name: &str| seen.secret(name).unwrap().fact.certificate.as_deref().unwrap();
         match action {
+            _ if *action == Action::KEEP_CAS => {
+                let entries = kept_cas::due(seen).unwrap().into_iter().flat_map(kept_entries);
+                let digests = entries.map(|entry| (entry, String::new())).collect();
+                let copy = self.put_secret(
+                    &kept_cas::name(seen).unwrap(),
+                    SecretFact { digests, ..SecretFact::default() },
+                );
+                let owner = |uid: &String| OwnerReference { uid: uid.clone(), ..OwnerReference::default() };
+                (copy.controller, copy.owners) =
+                    (None, kept_cas::owners(seen).map(|it| owner(&it.uid)).collect());
+            }
             Action::MakeKeys { cas, certificates } => {
                 self.require(cas.is_empty(), "a CA is generated");
                 let wanted = situation().wanted;
@@ -192,17 +203,6 @@ impl World {
                         &certificate.issued_for(&wanted, ca("one-etcd")),
                     );
                 }
-            }
-            Action::KeepCas(cas) => {
-                let entries = cas.iter().flat_map(|ca| kept_entries(*ca));
-                let digests = entries.map(|entry| (entry, String::new())).collect();
-                let copy = self.put_secret(
-                    &kept_cas::name(seen).unwrap(),
-                    SecretFact { digests, ..SecretFact::default() },
-                );
-                let owner = |uid: &String| OwnerReference { uid: uid.clone(), ..OwnerReference::default() };
-                (copy.controller, copy.owners) =
-                    (None, kept_cas::owners(seen).map(|it| owner(&it.uid)).collect());
             }
             Action::WriteKubeconfig => {
                 let situation = situation();
