@@ -68,7 +68,6 @@ pub fn check(
     now: Timestamp,
 ) -> Certificates {
     let mut all = Certificates::default();
-    let mut digests = Vec::new();
     let (mut etcd, mut signer) = (None, None);
     for purpose in cas(wanted) {
         let name = wanted.certificate_secret(purpose);
@@ -95,7 +94,6 @@ pub fn check(
             }
         }
         let certificate = found.as_ref().and_then(|found| found.certificate.as_ref());
-        digests.push(certificate.map(|certificate| format!("{}={certificate}\n", purpose.as_str())));
         let (Some(found), Some(certificate)) = (&found, certificate) else { continue };
         let next = check_expiry(&name, found, now, &mut all.expiring);
         all.sooner(next);
@@ -105,8 +103,7 @@ pub fn check(
             signer = Some(certificate.clone());
         }
     }
-    all.digest =
-        digests.into_iter().collect::<Option<String>>().map(|text| workload::digest(text.as_bytes()));
+    all.digest = digest_of_cas(cas(wanted), |ca| secret(&wanted.certificate_secret(ca))?.fact.certificate);
     if let (Some(digest), Some(trusted)) = (&all.digest, trusted)
         && digest != trusted
     {
@@ -133,6 +130,15 @@ pub fn check(
         }
     }
     all
+}
+
+/// The digest of the certificates of these CAs, if each has one.
+pub(in crate::cluster) fn digest_of_cas(
+    cas: Vec<CertificateType>,
+    certificate: impl Fn(CertificateType) -> Option<String>,
+) -> Option<String> {
+    let lines = cas.into_iter().map(|ca| Some(format!("{}={}\n", ca.as_str(), certificate(ca)?)));
+    lines.collect::<Option<String>>().map(|text| workload::digest(text.as_bytes()))
 }
 
 impl Certificates {

@@ -149,3 +149,22 @@ fn an_empty_namesake_gets_new_cas_although_the_copy_still_exists() {
     let other_storage = namesake("version: v1.36.3+k0s.2\nstorage: {type: kine}", true);
     assert_eq!(steps(&other_storage), ["reuse [], generate [Ca, Proxy, Sa]"]);
 }
+
+#[test]
+fn a_deletion_changes_the_copy_only_for_cas_that_the_pods_trust() {
+    let mut seen = with_copy(settled(ETCD));
+    seen.deleting = true;
+    secret(&mut seen, "one-ca").fact.digests =
+        ["tls.crt", "tls.key"].into_iter().map(|it| (it.into(), "new".into())).collect();
+    assert_eq!(steps(&seen), [KEEPS_ALL]);
+    let mut without_sets = seen.clone();
+    (without_sets.control_plane, without_sets.etcd) = (None, None);
+    secret(&mut seen, "one-ca").fact.certificate = Some("one that the pods do not trust".into());
+    for mut seen in [seen, without_sets] {
+        assert_eq!(steps(&seen), [""; 0], "a CA was edited");
+        for ca in ALL {
+            secret(&mut seen, &format!("one-{ca}")).controller = None;
+        }
+        assert_eq!(steps(&seen), [""; 0], "the CAs were replaced");
+    }
+}

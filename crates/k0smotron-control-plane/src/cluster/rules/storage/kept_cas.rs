@@ -13,6 +13,8 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::secrets::{KEEP_WITH_DATA, kept_entries};
+use crate::cluster::objects::template::TRUSTED_CAS;
+use crate::cluster::rules::certificates::digest_of_cas;
 use crate::cluster::rules::rotation;
 
 const PAIR: [&str; 2] = [SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY];
@@ -69,7 +71,7 @@ pub fn due(seen: &Observed) -> Option<Vec<CertificateType>> {
             && seen.origin.has_labelled(copy)
             && owners(seen).all(|claim| owns(claim, copy));
         // It may be all that is left of a CA.
-        !is_current && copied().all(|ca| secret(*ca).is_some())
+        !is_current && copied().all(|ca| secret(*ca).is_some()) && (!seen.deleting || are_trusted(seen))
     } else {
         let is_marked = generated.iter().any(|(_, it)| it.annotation(KEEP_WITH_DATA) == Some("true"));
         (is_marked || (seen.deleting && !generated.is_empty()))
@@ -78,6 +80,14 @@ pub fn due(seen: &Observed) -> Option<Vec<CertificateType>> {
             && data_stays(seen)
     };
     is_due.then(|| generated.into_iter().map(|(ca, _)| ca).collect())
+}
+
+/// Whether the StatefulSet shows that its pods trust the CAs in the Secrets. A deletion must not assume that without it.
+fn are_trusted(seen: &Observed) -> bool {
+    let certificate =
+        |ca| seen.secret(&seen.spec.certificate_secret(&seen.origin.name, ca))?.fact.certificate.clone();
+    let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
+    trusted.is_some() && trusted == digest_of_cas(seen.storage().cas(), certificate).as_deref()
 }
 
 /// Whether a new cluster takes this CA from the copy instead of generating it.
