@@ -1,12 +1,14 @@
 //! Kept data keeps its CAs, and only a cluster that reuses the data gets them (H-9).
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use kube::ResourceExt as _;
 use reconcile::Effect;
 
 use super::settled::{ETCD, condition, settled};
-use super::world::{effects, named, with_spec};
+use super::world::{effects, exposed, named, with_keys, with_spec};
 use crate::cluster::model::facts::{SecretFact, Seen};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::nats;
 use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::storage::kept_cas::{due, is_reused};
@@ -167,4 +169,62 @@ fn a_deletion_changes_the_copy_only_for_cas_that_the_pods_trust() {
         }
         assert_eq!(steps(&seen), [""; 0], "the CAs were replaced");
     }
+}
+
+#[test]
+fn a_pvc_that_never_had_a_volume_brings_no_cas() {
+    let mut seen = namesake(ETCD, true);
+    seen.claims.truncate(2);
+    (seen.claims[0].uid, seen.claims[0].labels) = ("with other data".into(), [].into());
+    (seen.claims[1].fact.phase, seen.claims[1].fact.volume) = ("Pending".into(), String::new());
+    assert_eq!(steps(&seen), ["reuse [], generate [Ca, Proxy, Sa, Etcd]"]);
+}
+
+#[test]
+fn the_pvcs_of_a_control_plane_bring_cas_only_if_it_starts_from_their_data() {
+    const PVC: &str = "{type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}}";
+    for (storage, replicas, left, reuses) in [
+        ("kine", 1, &[0][..], true),
+        ("kine", 1, &[1], false),
+        ("nats", 1, &[0], true),
+        ("nats", 1, &[2], false),
+        ("nats", 3, &[0, 1, 2], true),
+        ("nats", 3, &[1, 2, 3], true),
+        ("nats", 3, &[2, 3, 4], false),
+    ] {
+        let persistence = if storage == "kine" { PVC } else { "{}" };
+        let spec = format!(
+            "version: v1.36.3+k0s.2\nreplicas: {replicas}\nstorage: {{type: {storage}}}\npersistence: {persistence}"
+        );
+        let mut seen = namesake(&spec, true);
+        let stem = format!("{}-kmc-one", if storage == "kine" { "data" } else { nats::CLAIM });
+        secret(&mut seen, COPY).name = format!("{stem}-cas");
+        seen.claims.truncate(left.len());
+        for (claim, ordinal) in seen.claims.iter_mut().zip(left) {
+            claim.name = format!("{stem}-{ordinal}");
+        }
+        let expected =
+            if reuses { "reuse [Ca, Proxy, Sa], generate []" } else { "reuse [], generate [Ca, Proxy, Sa]" };
+        assert_eq!(steps(&seen), [expected], "{storage} with {replicas} replicas on {left:?}");
+    }
+}
+
+#[test]
+fn a_smaller_etcd_starts_from_all_pvcs_and_so_gets_their_cas() {
+    let mut seen = namesake("version: v1.36.3+k0s.2", true);
+    seen.claims.retain(|it| it.ordinal() != Some(0));
+    assert_eq!(steps(&seen), ["reuse [Ca, Proxy, Sa, Etcd], generate []"]);
+    let plan = plan(&with_keys(exposed(seen)));
+    let applied = |kind: &str| {
+        plan.all_effects().find_map(|effect| match effect {
+            Effect::Apply(it)
+                if it.types.as_ref()?.kind == kind && it.name_any().starts_with("kmc-one-etcd") =>
+            {
+                Some(it)
+            }
+            _ => None,
+        })
+    };
+    assert_eq!(applied("StatefulSet").unwrap().data["spec"]["replicas"], 3);
+    assert!(applied("ConfigMap").is_none(), "an empty member may start");
 }

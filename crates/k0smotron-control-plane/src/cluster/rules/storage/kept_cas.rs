@@ -10,7 +10,7 @@ use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
 use super::{claims, retention};
 use crate::cluster::model::facts::{ClaimFact, SecretFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::secrets::{KEEP_WITH_DATA, kept_entries};
 use crate::cluster::objects::template::TRUSTED_CAS;
@@ -27,10 +27,14 @@ pub fn name(seen: &Observed) -> Option<String> {
 /// The copy, if it was made for the data in the present PVCs. One of deleted PVCs may not be collected yet.
 pub fn copy(seen: &Observed) -> Option<&Seen<SecretFact>> {
     let copy = seen.secret(&name(seen)?).filter(|it| !it.deleting)?;
-    let made_by = copy.labels.get(CLUSTER_UID)?;
+    claims::with_data(seen).any(|claim| fits(claim, copy)).then_some(copy)
+}
+
+fn fits(claim: &Seen<ClaimFact>, copy: &Seen<SecretFact>) -> bool {
+    let Some(made_by) = copy.labels.get(CLUSTER_UID) else { return false };
     // A restore from a backup keeps only the labels.
-    let fits = |claim: &Seen<ClaimFact>| owns(claim, copy) || claim.labels.get(CLUSTER_UID) == Some(made_by);
-    claims::with_data(seen).any(|it| !it.deleting && it.fact.phase != "Lost" && fits(it)).then_some(copy)
+    let belongs = owns(claim, copy) || claim.labels.get(CLUSTER_UID) == Some(made_by);
+    belongs && !claim.deleting && claim.fact.phase != "Lost"
 }
 
 fn owns(claim: &Seen<ClaimFact>, copy: &Seen<SecretFact>) -> bool {
@@ -92,5 +96,17 @@ fn are_trusted(seen: &Observed) -> bool {
 
 /// Whether a new cluster takes this CA from the copy instead of generating it.
 pub fn is_reused(seen: &Observed, ca: CertificateType) -> bool {
-    claims::bring_a_database(seen) && copy(seen).is_some_and(|copy| has(copy, ca))
+    claims::bring_a_database(seen) && copy(seen).is_some_and(|copy| has(copy, ca) && starts_from(seen, copy))
+}
+
+/// Whether a new cluster starts from the data that the copy was made for. Otherwise old credentials would open it.
+fn starts_from(seen: &Observed, copy: &Seen<SecretFact>) -> bool {
+    let mut with_data = claims::with_data(seen).filter(|it| fits(it, copy) && !claims::is_unused(it));
+    if seen.storage().runs_etcd() {
+        // Whatever the spec says, each PVC gets a pod, and one without data waits for the others to add it (H-30).
+        return with_data.next().is_some();
+    }
+    // An empty majority of NATS would delete the streams that it does not know.
+    let replicas = if seen.storage().runs_nats() { seen.spec.effective_replicas().max(1) } else { 1 };
+    count(with_data.filter(|it| it.ordinal() < Some(replicas)).count()) > replicas / 2
 }
