@@ -28069,6 +28069,10 @@ spec:
     apiVersion: k0smotron.io/v1beta2
     kind: Cluster
   matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: Exists
     resourceRules:
     - apiGroups:
       - ""
@@ -28247,6 +28251,10 @@ spec:
     apiVersion: cluster.x-k8s.io/v1beta2
     kind: Cluster
   matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: Exists
     resourceRules:
     - apiGroups:
       - ""

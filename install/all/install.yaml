@@ -52488,6 +52488,10 @@ spec:
     apiVersion: k0smotron.io/v1beta2
     kind: Cluster
   matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: Exists
     resourceRules:
     - apiGroups:
       - ""
@@ -52666,6 +52670,10 @@ spec:
     apiVersion: cluster.x-k8s.io/v1beta2
     kind: Cluster
   matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: Exists
     resourceRules:
     - apiGroups:
       - ""

@@ -9638,6 +9638,10 @@ spec:
     apiVersion: k0smotron.io/v1beta2
     kind: Cluster
   matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: Exists
     resourceRules:
     - apiGroups:
       - ""

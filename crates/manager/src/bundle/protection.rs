@@ -123,7 +123,12 @@ fn parts(name: &str, group: &str, of_cluster_api: &[Value]) -> Vec<Value> {
         // Otherwise a missing CRD would stop deletions in all namespaces.
         "failurePolicy": "Ignore",
         "paramKind": {"apiVersion": format!("{group}/v1beta2"), "kind": "Cluster"},
-        "matchConstraints": {"resourceRules": ([always, vec![secrets, claims]].concat())},
+        "matchConstraints": {
+            // It selects every namespace. If one no longer exists, the API server then fails while it matches, which
+            // `Ignore` covers. A later failure would refuse to delete what that namespace has left.
+            "namespaceSelector": has("kubernetes.io/metadata.name"),
+            "resourceRules": ([always, vec![secrets, claims]].concat()),
+        },
         "variables": variables.map(|(name, expression)| json!({"name": name, "expression": expression})),
         "validations": [{
             "expression": format!(

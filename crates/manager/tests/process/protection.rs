@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result};
 use kube::Client;
-use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::core::GroupVersionKind;
 use manager::bundle::{Bundle, NAMESPACE};
 use serde_json::{Value, json};
@@ -38,6 +38,7 @@ async fn story(options: ControlPlaneOptions) -> Result<()> {
     a_prune_deletes_nothing(&bed, "machines", "templates/cluster-template.yaml").await?;
     controllers_and_remedies_work(&bed, "machines").await?;
     a_time_to_live_that_is_over_gets_a_warning(&bed).await?;
+    what_a_vanished_namespace_has_left_can_be_deleted(&bed).await?;
     uninstalling_works(&bed).await
 }
 
@@ -179,6 +180,27 @@ async fn a_time_to_live_that_is_over_gets_a_warning(bed: &Bed) -> Result<()> {
             warns.then_some(true),
             "{time}: {warning:?}"
         );
+    }
+    Ok(())
+}
+
+async fn what_a_vanished_namespace_has_left_can_be_deleted(bed: &Bed) -> Result<()> {
+    let (namespace, ca) = (namespace_named("forced"), secret("forced", NAME, "ca"));
+    let mut cluster = object("cluster.x-k8s.io/v1beta2", "Cluster", "forced", NAME);
+    cluster["spec"] = json!({"paused": true});
+    for it in [&namespace, &ca, &cluster] {
+        bed.apply(it.clone()).await?;
+    }
+    let namespaces = api(&bed.admin, &namespace);
+    namespaces.delete("forced", &DeleteParams::background()).await?;
+    let mut forced = namespaces.get("forced").await?;
+    forced.data["spec"]["finalizers"] = json!([]);
+    namespaces.replace_subresource("finalize", "forced", &PostParams::default(), &forced).await?;
+    assert!(namespaces.get_opt("forced").await?.is_none());
+    // The policies read namespaces from a cache.
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    for it in [&ca, &cluster] {
+        api(&bed.admin, it).delete(name(it), &DeleteParams::background()).await?;
     }
     Ok(())
 }
