@@ -176,14 +176,24 @@ impl<'a> OnSite<'a> {
     async fn delete(self) -> Result<()> {
         self.serve(self.run.delete(CAPI_CLUSTER, self.name())).await?;
         ensure!(self.site.hosts()?.is_empty(), "hosts are left");
-        answer("nothing is left of the cluster", || async {
+        let is_left = async |expected: &[String]| {
             let label = format!("cluster.x-k8s.io/cluster-name={}", self.name());
             let list = ["get", "secrets,services,deployments", "-o", "name", "-l", &label];
             let left = kubectl(&self.run.kubeconfig(), &list).await?;
-            ensure!(left.is_empty(), "{left}");
+            ensure!(left.lines().eq(expected), "{left}");
             Ok(())
-        })
-        .await?;
+        };
+        // The PVCs of a hosted control plane stay, and own a copy of its CAs (H-9).
+        let label = "app=k0smotron";
+        let claims =
+            self.run.list(("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims"), label).await?;
+        let copies: Vec<_> = claims
+            .iter()
+            .filter_map(|it| Some(format!("secret/{}-cas", name(it).strip_suffix("-0")?)))
+            .collect();
+        answer("only the CAs of kept data are left", || is_left(&copies)).await?;
+        kubectl(&self.run.kubeconfig(), &["delete", "pvc", "-l", label]).await?;
+        answer("nothing is left of the cluster", || is_left(&[])).await?;
         self.log("the cluster is deleted, with its hosts");
         Ok(())
     }
