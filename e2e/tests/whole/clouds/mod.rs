@@ -19,6 +19,7 @@ use anyhow::{Context, Result, bail, ensure};
 use e2e::host_images::HostImages;
 use e2e::k0s::K0s;
 use e2e::writer::Writer;
+use serde_json::json;
 use testbed::cluster_api;
 
 use crate::machines::downloads::Downloads;
@@ -102,7 +103,9 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
 
 impl InCloud<'_> {
     async fn install(&self) -> Result<()> {
-        self.run.apply(&[serde_json::json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.run.namespace}})]).await?;
+        let namespace =
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.run.namespace}});
+        self.run.apply(&[namespace]).await?;
         cluster_api::test_namespace_is_gone(&self.run.bed.cluster).await?;
         match self.cloud {
             Cloud::KubeVirt => self.install_kubevirt().await?,
