@@ -9,7 +9,7 @@ use cluster_api::Reason;
 use cluster_api::conditions::{DELETING, NODE_READY, find};
 use jiff::SignedDuration;
 use kube::ResourceExt;
-use membership::{Cause, Record};
+use membership::{Cause, Members, Record, Role};
 
 pub use outage::lost_quorum;
 pub use steps::{of_step, of_trouble};
@@ -92,7 +92,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             if let Some(machine) = observed.machine(name) {
                 let holds_others = !machine.can_join() && observed.joined().any(|it| it.object.is_deleting());
                 parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete this Machine".to_owned()));
-                parts.extend(is_slow(observed, machine).then(|| advice(name)));
+                parts.extend(is_slow(observed, machine).then(|| blocked_join(observed).unwrap_or_else(|| advice(name))));
                 parts.extend(machine.object.is_deleting().then(|| {
                     format!(
                         "it is deleted, but an interrupted join can block etcd, so it is held for up to {} \
@@ -315,8 +315,14 @@ fn without_host(observed: &Observed, name: &str) -> Option<String> {
     let (why, domain) = (machine.refusal()?, machine.object.spec.failure_domain.as_ref());
     Some(format!(
         "the provider has failed to create a host for Machine {name}{}: {why}; if its template is wrong, refer to a \
-         corrected one in spec.machineTemplate",
-        domain.map(|domain| format!(" in failure domain {domain}")).unwrap_or_default()
+         corrected one in spec.machineTemplate{}",
+        domain.map(|domain| format!(" in failure domain {domain}")).unwrap_or_default(),
+        // Only a first controller never moves by itself.
+        if domain.is_some() && !observed.is_founded() {
+            "; to try another domain, delete the Machine"
+        } else {
+            ""
+        }
     ))
 }
 
@@ -335,6 +341,14 @@ fn corrected_too_late(observed: &Observed, name: &str) -> Option<String> {
     })?;
     let state = start(observed, machine).map(|it| format!("; it has not joined: {it}")).unwrap_or_default();
     Some(why + &state)
+}
+
+/// k0s needs five minutes to remove a dead member, which is no reason to suspect the controller that waits to join.
+fn blocked_join(observed: &Observed) -> Option<String> {
+    let facts = observed.facts();
+    let members = Members::of(&facts).filter(|_| facts.storage.is_etcd())?;
+    let dead = members.with_role(Role::Voter).find(|one| one.is_dead())?;
+    Some(format!("etcd takes no new member while {} is down", dead.name()))
 }
 
 /// Whether a Machine should have joined by now.

@@ -176,9 +176,12 @@ impl Report<'_> {
                 why_unknown(observed),
             );
         };
-        if let Some(one) = failed(members) {
+        // A member that stops in order to leave has not failed, but one that was dead before still costs its vote.
+        let died_first = |one: &&Controller| one.is_dead() && one.machine.unhealthy_since.is_some();
+        if let Some(one) = failed(members).or_else(|| members.with_role(Role::Voter).find(died_first)) {
             let spare = members.controllers.iter().filter(|one| works(one)).count() > members.needed();
-            return with(false, if spare { etcd::NOT_HEALTHY } else { etcd::QUORUM_AT_RISK }, problem(one));
+            let cause = if one.is_leaving() { Cause::Leaving(one.name()) } else { problem(one) };
+            return with(false, if spare { etcd::NOT_HEALTHY } else { etcd::QUORUM_AT_RISK }, cause);
         }
         if let Some(member) = members.without_machine.first() {
             return with(false, etcd::MEMBER_WITHOUT_MACHINE, Cause::WithoutMachine(member.name.clone()));

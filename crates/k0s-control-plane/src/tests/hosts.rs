@@ -361,3 +361,12 @@ fn i42_a_provider_has_as_long_for_its_next_attempt_as_a_host_has_to_return() {
     assert_eq!(cloud.report(refusal()).wait(9).domains(), "bca");
     assert_eq!(cloud.wait(1).join().domains(), "bcAb");
 }
+
+#[test]
+fn i42_a_first_controller_moves_to_another_domain_as_the_message_says() {
+    let mut cloud = Cloud::new(3, "");
+    let message = plan(&cloud.report(refusal()).0).message;
+    assert!(message.ends_with("to try another domain, delete the Machine"), "{message}");
+    machine(&mut cloud.0, 0).metadata.deletion_timestamp = Some(Time(cloud.0.now));
+    assert_eq!(cloud.run().remove_released().domains(), "b");
+}

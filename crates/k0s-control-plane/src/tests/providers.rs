@@ -283,6 +283,23 @@ fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
 }
 
 #[test]
+fn a_join_that_waits_for_a_dead_member_is_no_failed_join() {
+    let mut observed = joining(with_controllers(4), 6);
+    let since = observed.now.to_string();
+    machine(&mut observed, 0)
+        .annotations_mut()
+        .insert(crate::model::annotations::UNHEALTHY_SINCE.into(), since);
+    super::delete_first(&mut observed);
+    shown(&mut observed).leases[1].liveness = k0s::Liveness::Stale;
+    shown(&mut observed).members.as_mut().unwrap()[0].leave = true;
+    let conditions = plan(&observed).conditions;
+    let etcd = conditions.iter().find(|it| it.type_ == "EtcdClusterHealthy").unwrap();
+    assert!(etcd.reason == "QuorumAtRisk" && etcd.message.contains("m0"), "{etcd:?}");
+    let (_, waiting) = crate::messages::of_cause(&observed, &membership::Cause::Joining("m3".into()));
+    assert!(waiting.ends_with("etcd takes no new member while m0 is down"), "{waiting}");
+}
+
+#[test]
 fn a_slow_host_gets_the_time_that_the_spec_allows() {
     let after = |minutes, seconds: Option<i32>| {
         let spec = json!({"remediation": {"lostNodeTimeoutSeconds": 600, "joinTimeoutSeconds": seconds}});
