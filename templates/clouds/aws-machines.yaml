@@ -253,9 +253,10 @@ metadata:
   namespace: "${NAMESPACE}"
 spec:
   clusterName: "${CLUSTER_NAME}"
+  # The workers of all MachineDeployments, such as one for each zone.
   selector:
-    matchLabels:
-      cluster.x-k8s.io/deployment-name: "${CLUSTER_NAME}-workers"
+    matchExpressions:
+    - {key: cluster.x-k8s.io/deployment-name, operator: Exists}
   checks:
     nodeStartupTimeoutSeconds: 1200
     unhealthyNodeConditions:
