@@ -10,10 +10,10 @@ use anyhow::{Context, Result, ensure};
 use e2e::k0s::K0s;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use testbed::debian;
 use testbed::machine::{Balancer, Machine, MachineFile, MachineOptions, Mount, Network, NetworkOptions};
 
 use super::simulator::{Ingress, Instance, State};
+use crate::machines::keepalived_binary;
 use crate::support::TestRun;
 
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -187,11 +187,10 @@ fn firewall(ingress: &[Ingress]) -> String {
     )
 }
 
-/// A folder with Debian's keepalived and its libraries, which k0s takes if it has none embedded.
+/// A folder with keepalived and its libraries.
 fn keepalived(dir: &Path) -> Result<PathBuf> {
     const COPY: &str = r#"mkdir -p "$1" && cp "$0" "$1/keepalived" && cp -L $(ldd "$0" | grep -o '/[^ ]*' | grep -vE '/(ld-|libc\.|libm\.)') "$1""#;
-    debian::ensure(&["libglib2.0-0", "libnftnl11", "libnl-genl-3-200", "libsnmp40"])?;
-    let (program, folder) = (debian::unpacked("keepalived", "usr/sbin/keepalived")?, dir.join("keepalived"));
+    let (program, folder) = (keepalived_binary()?, dir.join("keepalived"));
     let mut copy = std::process::Command::new("sh");
     testbed::run::output(copy.args(["-c", COPY]).arg(program).arg(&folder))
         .context("cannot copy keepalived")?;

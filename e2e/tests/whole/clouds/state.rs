@@ -12,6 +12,7 @@ use testbed::image::BUSYBOX;
 
 use super::simulator::Instance;
 use super::{InCloud, NAME};
+use crate::machines::is_deleting;
 use crate::support::{MACHINE, kubectl, name};
 
 pub const CONTROLLERS: &str = "cluster.x-k8s.io/control-plane";
@@ -27,10 +28,6 @@ pub async fn within<T>(minutes: u64, what: &str, ask: impl AsyncFn() -> Result<T
         }
         tokio::time::sleep(Duration::from_secs(3)).await;
     }
-}
-
-pub fn is_deleting(object: &Value) -> bool {
-    object["metadata"]["deletionTimestamp"].is_string()
 }
 
 impl InCloud<'_> {

@@ -49,6 +49,8 @@ pub use deletion::ensure_clean;
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
 pub use operation::Operation;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
+pub use state::is_deleting;
+pub use virtual_address::keepalived_binary;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";

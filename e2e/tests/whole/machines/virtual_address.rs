@@ -87,12 +87,16 @@ fn manifest(run: &TestRun, pool: &Pool, template: &str, variables: &[(&str, Stri
     Ok(objects)
 }
 
-/// Debian's, which k0s takes if it has none embedded.
+/// Debian's keepalived, whose libraries are installed on this computer. k0s takes it if it has none embedded.
+pub fn keepalived_binary() -> Result<PathBuf> {
+    debian::ensure(&["libglib2.0-0", "libnftnl11", "libnl-genl-3-200", "libsnmp40"])?;
+    debian::unpacked("keepalived", "usr/sbin/keepalived")
+}
+
 async fn install_keepalived(pool: &Pool) -> Result<()> {
     const PACK: &str =
         r#"tar -chzP --transform "s|$0|/usr/sbin/keepalived|" "$0" $(ldd "$0" | grep -o '/[^ ]*')"#;
-    debian::ensure(&["libglib2.0-0", "libnftnl11", "libnl-genl-3-200", "libsnmp40"])?;
-    let program = debian::unpacked("keepalived", "usr/sbin/keepalived")?;
+    let program = keepalived_binary()?;
     let packed = tokio::process::Command::new("sh").args(["-c", PACK]).arg(program).output().await?;
     ensure!(packed.status.success(), "{}", String::from_utf8_lossy(&packed.stderr));
     for host in &pool.hosts {
