@@ -3,9 +3,9 @@
 use std::io::{ErrorKind, Write as _};
 
 /// Writes to standard output. A reader that has seen enough, such as `head`, is no error.
-pub fn result(text: &str) -> anyhow::Result<()> {
+pub fn result(text: &(impl AsRef<[u8]> + ?Sized)) -> anyhow::Result<()> {
     let mut out = std::io::stdout().lock();
-    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+    match out.write_all(text.as_ref()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
         _ => Ok(()),
     }
@@ -19,6 +19,11 @@ pub fn note(text: &str) {
 /// Messages quote the output of hosts, whose control characters would be commands for the terminal.
 pub fn printable(text: &str) -> String {
     text.replace(|letter: char| letter.is_control() && letter != '\n', " ")
+}
+
+/// A part of a table or a tree, in which a line break would forge a row.
+pub fn one_line(text: &str) -> String {
+    text.replace(char::is_control, " ")
 }
 
 /// An error with its causes. Of a refusal by the API server only the message is shown.

@@ -86,7 +86,7 @@ fn files(collected: &Collected) -> Result<BTreeMap<String, String>> {
             "Event" => "events.yaml".to_owned(),
             kind => format!("objects/{group}/{kind}/{}.yaml", name(object)),
         };
-        files.entry(path).or_default().extend(["---\n", &serde_saphyr::to_string(&copy)?]);
+        files.entry(path).or_default().extend(["---\n", &kubectl_yaml::write(&copy)?]);
     }
     files.extend(collected.logs.iter().map(|(name, log)| (format!("logs/{name}.log"), scrubber.text(log))));
     let about =

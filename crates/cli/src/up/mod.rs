@@ -76,7 +76,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<ExitCode>
     let workers = (options.workers > 0).then(|| workers::Objects::planned(&manifest, options));
     if options.dry_run {
         let all = [&manifest].into_iter().chain(workers.iter().flat_map(|it| [&it.request, &it.set]));
-        output::result(&all.map(serde_saphyr::to_string).collect::<Result<Vec<_>, _>>()?.join("---\n"))?;
+        output::result(&all.map(kubectl_yaml::write).collect::<Result<Vec<_>, _>>()?.join("---\n"))?;
         return Ok(ExitCode::SUCCESS);
     }
     let archives = load::open(&options.load)?;

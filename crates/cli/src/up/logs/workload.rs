@@ -81,7 +81,7 @@ impl<'a> Saver<'a> {
             let mut write = self.create(&path)?;
             loop {
                 for object in &page.items {
-                    write(format!("---\n{}", serde_saphyr::to_string(&copy(&json!(object)))?).as_bytes())?;
+                    write(format!("---\n{}", kubectl_yaml::write(&copy(&json!(object)))?).as_bytes())?;
                 }
                 let Some(token) = page.metadata.continue_.filter(|it| !it.is_empty()) else { return Ok(()) };
                 page = api.list(&which().continue_token(&token)).await?;

@@ -1,0 +1,124 @@
+//! Finds the documents in a text as kubectl does, and writes those again that change.
+
+use std::borrow::Cow;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+
+use super::{Options, objects};
+use crate::output;
+
+/// Leaves room for a List of thousands of clusters, and ends the expansion of aliases before the memory does.
+const MOST_VALUES: usize = 2_000_000;
+
+/// Documents that need no conversion stay as they are, to the byte.
+pub fn convert(file: &[u8], options: &Options) -> Result<Vec<u8>> {
+    let (mut converted, mut current, mut first_line) = (Vec::new(), Vec::new(), 1);
+    let mut finish = |current: &mut Vec<u8>, first_line: usize, marker: &[u8]| {
+        let text = String::from_utf8_lossy(current);
+        let new = Document { bytes: current, text, first_line, options }.converted();
+        let new = new.with_context(|| format!("the document at line {first_line}"))?;
+        converted.extend([new.as_ref().map_or(&current[..], String::as_bytes), marker].concat());
+        current.clear();
+        anyhow::Ok(())
+    };
+    for (index, line) in file.split_inclusive(|it| *it == b'\n').enumerate() {
+        // kubectl splits at the same lines.
+        if line.strip_prefix(b"---").is_some_and(|rest| matches!(rest.trim_ascii(), [] | [b'#', ..])) {
+            finish(&mut current, first_line, line)?;
+            first_line = index + 2;
+        } else {
+            current.extend(line);
+        }
+    }
+    finish(&mut current, first_line, b"")?;
+    Ok(converted)
+}
+
+struct Document<'a> {
+    bytes: &'a [u8],
+    text: Cow<'a, str>,
+    first_line: usize,
+    options: &'a Options,
+}
+
+impl Document<'_> {
+    /// `None` if it has nothing to convert.
+    fn converted(&self) -> Result<Option<String>> {
+        let stream = serde_json::Deserializer::from_str(&self.text).into_iter();
+        let new = match stream.collect::<Result<Vec<Value>, _>>() {
+            Ok(values) if values.iter().all(Value::is_object) => self.of_json(values)?,
+            _ => self.of_yaml()?,
+        };
+        Ok(new.map(|it| if self.text.contains("\r\n") { it.replace('\n', "\r\n") } else { it }))
+    }
+
+    fn of_yaml(&self) -> Result<Option<String>> {
+        if !objects::is_mentioned(&self.text) {
+            return Ok(None);
+        }
+        // kubectl ends the last line, which is a part of the value if that is a block.
+        let ended = format!("{}\n", self.text.strip_suffix('\n').unwrap_or(&self.text));
+        let mut read = kubectl_yaml::read(&ended, MOST_VALUES).map_err(|mut error| {
+            error.line += self.first_line - 1;
+            error
+        })?;
+        ensure!(read.values.len() < 2, "it contains a second document; put a line with only --- before that");
+        let Some(value) = read.values.first_mut() else { return Ok(None) };
+        if !objects::convert(value, self.options.lenient)? {
+            return Ok(None);
+        }
+        self.check_losses(value, read.repeated_key)?;
+        self.as_yaml(value).map(Some)
+    }
+
+    /// A file stays JSON. What is printed is YAML, in which alone the documents of several files can follow each other.
+    fn of_json(&self, mut values: Vec<Value>) -> Result<Option<String>> {
+        let mut is_changed = values.len() > 1 && !self.options.in_place;
+        for value in &mut values {
+            is_changed |= objects::convert(value, self.options.lenient)?;
+        }
+        if !is_changed {
+            return Ok(None);
+        }
+        let repeated_key = kubectl_yaml::read(&self.text, MOST_VALUES).ok().and_then(|it| it.repeated_key);
+        self.check_losses(&values.as_slice().into(), repeated_key)?;
+        if !self.options.in_place {
+            return Ok(Some(
+                values.iter().map(|it| self.as_yaml(it)).collect::<Result<Vec<_>>>()?.join("---\n"),
+            ));
+        }
+        let is_compact = self.text.trim().lines().count() <= values.len();
+        let written = |value: &Value| if is_compact { format!("{value}\n") } else { format!("{value:#}\n") };
+        Ok(Some(values.iter().map(written).collect()))
+    }
+
+    fn as_yaml(&self, value: &Value) -> Result<String> {
+        // In a template for clusterctl, the quotes in `"${NAME}"` decide the type of the value.
+        let is_quoted_variable = |text: &str| {
+            text.contains("${") && ['"', '\''].iter().any(|it| self.text.contains(&format!("{it}{text}{it}")))
+        };
+        let text = kubectl_yaml::write_quoting(value, &is_quoted_variable)?;
+        let is_same = kubectl_yaml::read(&text, usize::MAX)?.values == std::slice::from_ref(value);
+        ensure!(is_same, "its YAML would have other values; please report this, and convert it by hand");
+        Ok(text)
+    }
+
+    /// kubectl reads these in silence, but in a replaced file nobody could correct them.
+    fn check_losses(&self, value: &Value, repeated_key: Option<usize>) -> Result<()> {
+        let is_garbled = |line: &[u8]| str::from_utf8(line).is_err() && !line.trim_ascii().starts_with(b"#");
+        let garbled = self.bytes.split(|it| *it == b'\n').position(is_garbled).map(|index| index + 1);
+        for (line, loss) in [
+            (repeated_key, "repeats a key, whose earlier value is lost; remove one, or add a missing ---"),
+            (
+                garbled.filter(|_| value.to_string().contains(char::REPLACEMENT_CHARACTER)),
+                "has letters that are not UTF-8, which are lost; save the file as UTF-8",
+            ),
+        ] {
+            let Some(line) = line.map(|it| it + self.first_line - 1) else { continue };
+            ensure!(!self.options.in_place, "line {line} {loss}");
+            output::note(&format!("Warning: line {line} {loss}."));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,86 @@
+//! Converts objects and lists of them.
+
+use anyhow::{Result, ensure};
+use api::kinds::{KINDS, Kind, Version};
+use serde_json::Value;
+
+use crate::object::{name, text};
+
+/// Whether a text may contain an object to convert. No flaw of another document is an error.
+pub fn is_mentioned(text: &str) -> bool {
+    let has_word = |word: &str| {
+        let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '.';
+        text.match_indices(word).any(|(start, _)| !text[..start].ends_with(is_part))
+    };
+    KINDS.iter().any(|kind| has_word(&kind.api_version(Version::V1Beta1)) && has_word(kind.kind))
+}
+
+/// Returns whether anything has changed.
+pub fn convert(object: &mut Value, lenient: bool) -> Result<bool> {
+    if let Some(kind) = former_kind(object, text(object, "/kind")) {
+        return single(object, kind, lenient).map(|()| true);
+    }
+    let of_items = former_kind(object, text(object, "/kind").trim_end_matches("List"));
+    let mut is_changed = of_items.is_some();
+    for item in object.get_mut("items").and_then(Value::as_array_mut).into_iter().flatten() {
+        // The items of a ClusterList need not say what they are.
+        let is_untyped =
+            item.is_object() && text(item, "/kind").is_empty() && text(item, "/apiVersion").is_empty();
+        if let Some(kind) = of_items.filter(|_| is_untyped) {
+            (item["apiVersion"], item["kind"]) =
+                (kind.api_version(Version::V1Beta1).into(), kind.kind.into());
+        }
+        is_changed |= convert(item, lenient)?;
+    }
+    if let Some(kind) = of_items {
+        object["apiVersion"] = kind.api_version(Version::V1Beta2).into();
+    }
+    Ok(is_changed)
+}
+
+fn former_kind(object: &Value, name: &str) -> Option<&'static Kind> {
+    Kind::named(name).filter(|kind| object["apiVersion"] == kind.api_version(Version::V1Beta1))
+}
+
+fn single(object: &mut Value, kind: &'static Kind, lenient: bool) -> Result<()> {
+    object.as_object_mut().and_then(|fields| fields.remove("status"));
+    let mut unknown = Vec::new();
+    unknown_fields(object, &api::crd::schema(kind, Version::V1Beta1), "", &mut unknown);
+    ensure!(
+        lenient || unknown.is_empty(),
+        "{} {} has no field {} in v1beta1; correct that, or use --lenient",
+        kind.kind,
+        name(object),
+        unknown.join(", ")
+    );
+    let mut text = String::new();
+    api::conversion::convert(
+        &serde_json::value::to_raw_value(object)?,
+        &kind.api_version(Version::V1Beta2),
+        &mut text,
+    )?;
+    let mut converted: Value = serde_json::from_str(&text)?;
+    // The conversion drops the metadata that the API server would take from the original.
+    let mut metadata = object["metadata"].take();
+    k0s::merge(&mut metadata, converted["metadata"].take());
+    metadata.as_object_mut().and_then(|fields| fields.shift_remove("managedFields"));
+    converted["metadata"] = metadata;
+    *object = converted;
+    Ok(())
+}
+
+fn unknown_fields(value: &Value, schema: &Value, path: &str, found: &mut Vec<String>) {
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        unknown_fields(item, &schema["items"], &format!("{path}[{index}]"), found);
+    }
+    let is_closed =
+        schema["properties"].is_object() && schema["x-kubernetes-preserve-unknown-fields"] != true;
+    for (key, field) in value.as_object().into_iter().flatten() {
+        let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
+        match schema["properties"].get(key).or(schema.get("additionalProperties")) {
+            Some(schema) => unknown_fields(field, schema, &path, found),
+            None if is_closed => found.push(path),
+            None => {}
+        }
+    }
+}
