@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
-use flate2::read::MultiGzDecoder;
+use anyhow::{Context as _, Result, ensure};
 
+use super::compression::Compression;
 use super::contents::{BLOCK, CUT_SHORT, DAMAGED, DOCKER_INDEX, NO_INDEX, OCI_INDEX, clean};
+use super::headers::Allowance;
 use super::progress::Meter;
 
 /// A pipe that is silent for longer is checked later, so that the cluster starts while the image is being built.
@@ -91,17 +92,6 @@ impl Archive {
     }
 }
 
-/// The compression of the data that begins like this.
-pub fn compression(start: &[u8]) -> Option<&'static str> {
-    match start {
-        [0x1f, 0x8b, ..] => Some("gzip"),
-        [0x28, 0xb5, 0x2f, 0xfd, ..] => Some("zstd"),
-        [0xfd, b'7', b'z', b'X', b'Z', ..] => Some("xz"),
-        [b'B', b'Z', b'h', ..] => Some("bzip2"),
-        _ => None,
-    }
-}
-
 fn is_tar(start: &[u8]) -> bool {
     start.get(257..262) == Some(b"ustar")
 }
@@ -115,13 +105,9 @@ fn first_block(reader: impl Read) -> std::io::Result<Vec<u8>> {
 pub fn as_tar(raw: impl Read + Send + 'static) -> Result<Reader> {
     let mut rest: Reader = Box::new(BufReader::new(raw));
     let mut start = first_block(&mut rest)?;
-    match compression(&start) {
-        Some("gzip") => {
-            rest = Box::new(MultiGzDecoder::new(Cursor::new(start).chain(rest)));
-            start = first_block(&mut rest).context(DAMAGED)?;
-        }
-        Some(other) => bail!("it is compressed with {other}; pipe it through `{other} -dc`, or use gzip"),
-        None => {}
+    if let Some(compression) = Compression::of(&start).filter(|_| !is_tar(&start)) {
+        rest = Box::new(compression.decode(Box::new(BufReader::new(Cursor::new(start).chain(rest))))?);
+        start = first_block(&mut rest).context(DAMAGED)?;
     }
     ensure!(!start.is_empty(), "it is empty; check the command that wrote it");
     ensure!(
@@ -135,9 +121,9 @@ pub fn as_tar(raw: impl Read + Send + 'static) -> Result<Reader> {
 fn skim(file: &mut File, length: u64) -> Result<()> {
     if is_tar(&first_block(&mut *file)?) {
         file.rewind()?;
-        let mut has_index = false;
-        for entry in tar::Archive::new(&mut *file).entries_with_seek()? {
-            let entry = entry.context(DAMAGED)?;
+        let (mut has_index, allowance) = (false, Allowance::for_headers());
+        for entry in allowance.archive(&mut *file).entries_with_seek()? {
+            let entry = allowance.check(entry)?;
             ensure!(
                 entry.raw_file_position().saturating_add(entry.size()) <= length,
                 "{DAMAGED}: {CUT_SHORT}"

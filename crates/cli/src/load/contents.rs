@@ -8,7 +8,8 @@ use aws_lc_rs::digest;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use super::archive::compression;
+use super::compression::Compression;
+use super::headers::Allowance;
 
 pub const OCI_INDEX: &str = "index.json";
 pub const DOCKER_INDEX: &str = "manifest.json";
@@ -40,13 +41,14 @@ pub struct Blob {
     pub size: u64,
     pub is_compressed: bool,
     /// Empty unless it is an index, a manifest or the configuration of an image.
-    document: Vec<u8>,
+    pub document: Vec<u8>,
 }
 
 impl Contents {
     /// Writes a tar archive that has neither an index nor an end.
     pub fn pass_on(tar: impl Read, mut write: impl FnMut(&[u8]) -> io::Result<()>) -> Result<Self> {
-        let (mut archive, mut contents, mut kept) = (tar::Archive::new(tar), Self::default(), 0);
+        let allowance = Allowance::for_headers();
+        let (mut archive, mut contents, mut kept) = (allowance.archive(tar), Self::default(), 0);
         // containerd would resume an interrupted file of the same name, whatever that contained.
         let prefix = reconcile::clock::seed();
         for (number, entry) in archive.entries()?.enumerate() {
@@ -54,10 +56,11 @@ impl Contents {
                 number < MOST_FILES,
                 "it has more than {MOST_FILES} files; save fewer images in each archive"
             );
-            let entry = entry.context(DAMAGED)?;
+            let entry = allowance.check(entry)?;
             let (path, type_) =
                 (clean(&String::from_utf8_lossy(&entry.path_bytes())), entry.header().entry_type());
             if type_.is_file() {
+                allowance.add(entry.size());
                 let mut blob = Blob::pass_on(entry, format!("{prefix:x}-{number}"), &mut write)?;
                 ensure!(
                     digest_in(&path).is_none_or(|it| blob.digest.ends_with(it)),
@@ -77,8 +80,8 @@ impl Contents {
                 contents.links.insert(path, clean(&format!("{folder}/{}", String::from_utf8_lossy(&target))));
             }
         }
-        // Reading to the end also verifies the checksum of gzip, and spares the writer of a pipe an error.
-        for byte in BufReader::new(archive.into_inner()).bytes() {
+        // Reading to the end also verifies the checksum of the compression, and spares the writer of a pipe an error.
+        for byte in BufReader::new(archive.into_inner().reader).bytes() {
             ensure!(
                 byte.context(DAMAGED)? == 0,
                 "{DAMAGED}: data follows its end, as if archives were concatenated"
@@ -125,7 +128,7 @@ impl Blob {
                 "{DAMAGED}: {CUT_SHORT}"
             );
             read.context(DAMAGED)?;
-            is_compressed |= left == size && compression(chunk).is_some();
+            is_compressed |= left == size && Compression::of(chunk).is_some();
             hash.update(chunk);
             if size <= (DOCUMENT_MIB << 20) as u64 {
                 document.extend_from_slice(chunk);

@@ -20,11 +20,16 @@ const OF_ATTESTATIONS: &str = "unknown/unknown";
 const UNSTATED: &str = "linux/";
 const NAME_IT: &str = "pods cannot use it; write the archive with a name and a tag, as in `docker save app:1`, \
                        `--output type=oci,name=app:1` or `oci-archive:FILE:app:1`";
+/// Entries may share large manifests. This leaves room for thousands of names, and takes about a second.
+const EXAMINED_MIB: usize = 128;
 
 pub struct Images<'a> {
     contents: &'a Contents,
     is_oci: bool,
+    /// The builds of later entries come first.
     by_name: BTreeMap<String, Vec<Build>>,
+    pub has_nameless: bool,
+    examined: usize,
 }
 
 /// An image for one platform.
@@ -32,7 +37,7 @@ struct Build {
     platform: String,
     /// Whether every worker of the platform can run it, unlike amd64/v3.
     is_baseline: bool,
-    /// The descriptor of its manifest, or its item in Docker's index.
+    /// The digest and size of its manifest, or its item in Docker's index.
     entry: Value,
 }
 
@@ -45,6 +50,11 @@ impl Build {
             is_baseline: matches!(field("variant"), None | Some("v1" | "v7" | "v8")),
             entry,
         }
+    }
+
+    fn replaces(&self, earlier: &Self) -> bool {
+        self.platform == UNSTATED
+            || (self.platform == earlier.platform && self.is_baseline == earlier.is_baseline)
     }
 }
 
@@ -61,17 +71,25 @@ pub fn platform(os: &str, architecture: &str) -> String {
 
 impl<'a> Images<'a> {
     pub fn of(contents: &'a Contents) -> Result<Self> {
+        let has = |path| contents.file(path).is_ok();
+        ensure!(has(OCI_INDEX) || has(DOCKER_INDEX), NO_INDEX);
         let mut images =
-            Self { contents, is_oci: contents.file(OCI_INDEX).is_ok(), by_name: BTreeMap::new() };
-        ensure!(images.is_oci || contents.file(DOCKER_INDEX).is_ok(), NO_INDEX);
-        if images.is_oci {
-            images.add_oci()?;
+            Self { contents, is_oci: true, by_name: BTreeMap::new(), has_nameless: false, examined: 0 };
+        let mut tag = None;
+        // apko writes both indexes, but its files have no OCI layout.
+        if has(OCI_INDEX) && (has(OCI_LAYOUT) || !has(DOCKER_INDEX)) {
+            tag = images.add_oci()?;
         }
-        // Docker's OCI index may leave out images that have no name.
-        if images.by_name.is_empty() && contents.file(DOCKER_INDEX).is_ok() {
-            images.is_oci = false;
+        // The OCI index may lack images or their names.
+        if images.by_name.is_empty() && has(DOCKER_INDEX) {
+            (images.is_oci, images.has_nameless) = (false, false);
             images.add_docker()?;
         }
+        let tag = tag.map(|it| format!(", only the tag {it:?}")).unwrap_or_default();
+        ensure!(
+            !images.by_name.is_empty() || !images.has_nameless,
+            "an image has no name{tag}, so {NAME_IT}"
+        );
         ensure!(!images.by_name.is_empty(), "it contains no image; check the command that wrote it");
         Ok(images)
     }
@@ -80,54 +98,73 @@ impl<'a> Images<'a> {
         self.by_name.into_keys().collect()
     }
 
+    /// As in containerd, the last entry of a name counts. Earlier ones stay only if they are for other platforms.
+    fn add_earlier(&mut self, name: &str, builds: Vec<Build>) -> Result<()> {
+        let later = self.by_name.entry(reference::in_full(name)?).or_default();
+        if !later.iter().any(|it| builds.iter().any(|earlier| it.replaces(earlier))) {
+            later.extend(builds);
+        }
+        Ok(())
+    }
+
     fn add_docker(&mut self) -> Result<()> {
-        for entry in items(&self.contents.json(DOCKER_INDEX)?, "") {
-            let config = self.contents.json(text(entry, "/Config"))?;
-            ensure!(!items(entry, "/RepoTags").is_empty(), "an image has no name, so {NAME_IT}");
+        for entry in items(&self.contents.json(DOCKER_INDEX)?, "").iter().rev() {
+            self.has_nameless |= items(entry, "/RepoTags").is_empty();
             for name in items(entry, "/RepoTags") {
-                let builds = self.by_name.entry(reference::in_full(text(name, ""))?).or_default();
-                builds
-                    .push(Build::new(&config, json!({"Config": entry["Config"], "Layers": entry["Layers"]})));
+                let parts = json!({"Config": entry["Config"], "Layers": entry["Layers"]});
+                self.count(parts.to_string().len())?;
+                let build = Build::new(&self.examine(text(entry, "/Config"))??, parts);
+                self.add_earlier(text(name, ""), vec![build])?;
             }
         }
         Ok(())
     }
 
-    fn add_oci(&mut self) -> Result<()> {
-        let index = self.contents.json(OCI_INDEX)?;
+    /// Returns the tag of an image that has no name.
+    fn add_oci(&mut self) -> Result<Option<String>> {
+        let (index, mut tag) = (self.contents.json(OCI_INDEX)?, None);
         let all = items(&index, "/manifests");
-        for entry in all.iter().filter(|it| it["annotations"][SUBJECT].is_null()) {
-            let builds = self.builds(entry)?;
+        let mut known: HashSet<_> = all.iter().filter(|it| name_of(it).is_some()).map(path_of).collect();
+        for entry in all.iter().rev().filter(|it| it["annotations"][SUBJECT].is_null()) {
             if let Some(name) = name_of(entry) {
-                self.by_name.entry(reference::in_full(name)?).or_default().extend(builds);
-            } else {
-                let has_named_twin =
-                    all.iter().any(|it| it["digest"] == entry["digest"] && name_of(it).is_some());
-                let tag =
-                    entry["annotations"][NAME_OR_TAG].as_str().map(|it| format!(", only the tag {it:?}"));
-                ensure!(
-                    builds.is_empty() || has_named_twin,
-                    "an image has no name{}, so {NAME_IT}",
-                    tag.unwrap_or_default()
-                );
+                let builds = self.builds(entry)?;
+                self.add_earlier(name, builds)?;
+            } else if known.insert(path_of(entry)) && !self.builds(entry)?.is_empty() {
+                self.has_nameless = true;
+                tag = tag.or(entry["annotations"][NAME_OR_TAG].as_str().map(str::to_owned));
             }
         }
+        Ok(tag)
+    }
+
+    /// The outer error is that of the limit.
+    fn examine(&mut self, path: &str) -> Result<Result<Value>> {
+        self.count(self.contents.file(path).map_or(0, |it| it.document.len()))?;
+        Ok(self.contents.json(path))
+    }
+
+    fn count(&mut self, bytes: usize) -> Result<()> {
+        self.examined += bytes;
+        ensure!(
+            self.examined <= EXAMINED_MIB << 20,
+            "the entries of its index refer to more than {EXAMINED_MIB} MiB of manifests; save fewer names in each archive"
+        );
         Ok(())
     }
 
-    fn builds(&self, top: &Value) -> Result<Vec<Build>> {
+    fn builds(&mut self, top: &Value) -> Result<Vec<Build>> {
         let (mut builds, mut seen, mut queue) = (Vec::new(), HashSet::new(), VecDeque::from([top.clone()]));
         while let Some(entry) = queue.pop_front() {
-            let document = self.contents.json(&path_of(&entry))?;
+            let document = self.examine(&path_of(&entry))??;
             // An index also lists the platforms that were not pulled before the image was saved.
             let saved =
                 items(&document, "/manifests").iter().filter(|it| self.contents.file(&path_of(it)).is_ok());
             queue.extend(saved.filter(|it| seen.insert(path_of(it))).cloned());
             let type_ = text(&document, "/config/mediaType");
             if type_.ends_with(".image.config.v1+json") || type_.ends_with(".container.image.v1+json") {
-                let config = self.contents.json(&path_of(&document["config"]));
+                let config = self.examine(&path_of(&document["config"]))?;
                 let platform = config.or_else(|error| entry.get("platform").cloned().ok_or(error))?;
-                builds.push(Build::new(&platform, entry));
+                builds.push(Build::new(&platform, json!({"digest": entry["digest"], "size": entry["size"]})));
             }
         }
         builds.retain(|it| it.platform != OF_ATTESTATIONS);

@@ -5,8 +5,10 @@
 //! proved sound, `images` adds an index with what suits each worker. Without that index, containerd imports nothing.
 
 mod archive;
+mod compression;
 mod contents;
 mod exec;
+mod headers;
 mod images;
 mod progress;
 mod reference;
@@ -34,7 +36,7 @@ use workers::Worker;
 pub struct Options {
     /// The cluster, which must have been created with `up --workers`
     name: Target,
-    /// An OCI archive or the output of `docker save`, plain or compressed with gzip; - is standard input
+    /// An OCI archive or the output of `docker save`, plain or compressed with gzip, zstd, xz or bzip2; - is standard input
     #[arg(required = true, value_name = "ARCHIVE")]
     archives: Vec<PathBuf>,
 }
@@ -96,6 +98,11 @@ fn send(tar: impl Read, outputs: &mut [(String, impl Write)]) -> Result<BTreeSet
     for ((_, output), index) in outputs.iter_mut().zip(indexes) {
         output.write_all(&index)?;
         output.flush()?;
+    }
+    if images.has_nameless {
+        output::note(
+            "Warning: the images without a name in this archive are left out, because no pod could use them.",
+        );
     }
     Ok(images.names())
 }

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::reference::in_full;
-use super::{archive, contents, exec, open, send, workers};
+use super::{archive, compression, contents, exec, open, send, workers};
 
 const AMD: &str = "linux/amd64";
 const LAYER: &[u8] = b"the files of a layer";
@@ -198,6 +198,127 @@ fn what_no_pod_could_use_is_refused() {
     assert_refused(received(&sound.tar().repeat(2), &[AMD]), "concatenated");
 }
 
+/// An OCI archive with these entries, each with a name or none.
+fn indexed(files: Files, entries: &[(&Value, &str)]) -> Vec<u8> {
+    let named = |(entry, name): &(&Value, &str)| {
+        let mut entry = (*entry).clone();
+        if !name.is_empty() {
+            entry["annotations"] = json!({"org.opencontainers.image.ref.name": name});
+        }
+        entry
+    };
+    files
+        .with("index.json", json!({"manifests": entries.iter().map(named).collect::<Vec<_>>()}).to_string())
+        .tar()
+}
+
+fn loaded(archive: &[u8], platform: &str) -> Result<Vec<Value>> {
+    let index = received(archive, &[platform])?[0].json("index.json");
+    Ok(index["manifests"].as_array().unwrap().iter().map(|it| it["digest"].clone()).collect())
+}
+
+#[test]
+fn the_last_image_of_a_name_is_loaded() {
+    let mut files = Files::default();
+    let [old, new, arm, any] = [("amd64", "old"), ("amd64", "new"), ("arm64", "old"), ("", "new")]
+        .map(|(architecture, layer)| files.image(architecture, layer.as_bytes()));
+    let both = json!({"schemaVersion": 2, "manifests": [old, arm]});
+    let both = files.blob("index.v1+json", both.to_string().as_bytes());
+    for (entries, expected) in [
+        ([(&old, "app:1"), (&new, APP)], &new),
+        ([(&old, ""), (&new, "app:1")], &new),
+        ([(&old, "app:1"), (&any, "app:1")], &any),
+        ([(&new, "app:1"), (&arm, "app:1")], &new),
+    ] {
+        assert_eq!(loaded(&indexed(files.clone(), &entries), AMD).unwrap(), [expected["digest"].clone()]);
+    }
+    let rebuilt = indexed(files, &[(&both, "app:1"), (&new, "app:1")]);
+    assert_refused(loaded(&rebuilt, "linux/arm64"), "a worker needs linux/arm64");
+}
+
+#[test]
+fn the_last_image_of_a_name_is_loaded_from_the_index_of_docker() {
+    let (mut files, mut index) = (Files::default(), Vec::new());
+    for (layer, names) in [("old", json!(["app:1"])), ("new", json!(["app:1"])), ("dangling", Value::Null)] {
+        files = files.with(layer, layer).with(&format!("{layer}.json"), config("amd64", layer.as_bytes()));
+        index.push(json!({"Config": format!("{layer}.json"), "RepoTags": names, "Layers": [layer]}));
+    }
+    let files = &received(&files.with("manifest.json", json!(index).to_string()).tar(), &[AMD]).unwrap()[0];
+    let index = files.json("manifest.json");
+    assert_eq!(
+        (&index[1], &files.0[index[0]["Layers"][0].as_str().unwrap()][..]),
+        (&Value::Null, &b"new"[..])
+    );
+}
+
+#[test]
+fn the_index_of_docker_counts_if_the_other_has_no_layout_or_no_names() {
+    let of_docker = docker("amd64", &["app:1"], "l").with("l", LAYER);
+    let of_apko = of_docker.clone().named(Files::default().image("amd64", LAYER), "app:1");
+    let mut only_tagged = of_docker.with("oci-layout", "{}");
+    let image = only_tagged.image("amd64", LAYER);
+    for files in [of_apko, only_tagged.named(image, "1")] {
+        assert_eq!(
+            received(&files.tar(), &[AMD]).unwrap()[0].json("manifest.json")[0]["RepoTags"],
+            json!([APP])
+        );
+    }
+}
+
+/// We have no encoder for xz. This is "k0s" from `xz -0 --check=crc32`.
+const XZ: &str = "fd377a585a0000016922de36020021010c0000008f98419c0100026b30730000a6eb89ad0001170307600cbc9042990d010000000001595a";
+
+#[test]
+fn compressed_data_may_have_several_streams_and_padding() {
+    let zstd =
+        |bytes: &[u8]| [&b"\x50\x2a\x4d\x18\x01\0\0\0!"[..], &zstd::encode_all(bytes, 1).unwrap()].concat();
+    let bzip2 = |bytes: &[u8]| {
+        let mut packed = Vec::new();
+        bzip2::read::BzEncoder::new(bytes, bzip2::Compression::fast()).read_to_end(&mut packed).unwrap();
+        packed
+    };
+    let tar = oci("amd64", "app:1", LAYER).tar();
+    for pack in [gzip, zstd, bzip2] as [fn(&[u8]) -> Vec<u8>; 3] {
+        let packed = [pack(&tar[..700]), pack(&tar[700..])].concat();
+        for padding in [0, 10_001] {
+            assert!(received(&[packed.clone(), vec![0; padding]].concat(), &[AMD]).unwrap()[0].has(LAYER));
+        }
+        assert_refused(received(&packed[..packed.len() - 2], &[AMD]), "is damaged");
+    }
+    let (xz, mut text) = (hex::decode(XZ).unwrap(), String::new());
+    let twice = Box::new(Cursor::new([&xz[..], &xz, &[0; 7]].concat()));
+    compression::Compression::of(&xz).unwrap().decode(twice).unwrap().read_to_string(&mut text).unwrap();
+    assert_eq!(text, "k0sk0s");
+}
+
+#[test]
+fn a_huge_file_name_is_refused_but_not_a_huge_file() {
+    let mut name = contents::header("././@LongLink", 1 << 40).unwrap();
+    name.set_entry_type(tar::EntryType::GNULongName);
+    name.set_cksum();
+    let endless = name.as_bytes().chain(std::io::repeat(b'a'));
+    assert_refused(send(endless, &mut [(AMD.to_owned(), Vec::new())]), "limit of 64 MiB");
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, name.as_bytes()).unwrap();
+    file.as_file().set_len(1 << 30).unwrap();
+    assert_refused(open(&[file.path().into()]), "limit of 64 MiB");
+
+    let (large, sound) = (contents::header("large", 65 << 20).unwrap(), oci("amd64", "app:1", LAYER).tar());
+    let tar = large.as_bytes().chain(std::io::repeat(0).take(65 << 20)).chain(&sound[..]);
+    send(tar, &mut [(AMD.to_owned(), std::io::sink())]).unwrap();
+}
+
+#[test]
+fn many_entries_are_loaded_unless_they_share_a_large_manifest() {
+    let mut files = Files::default();
+    let (old, new) = (files.image("amd64", b"old"), files.image("amd64", LAYER));
+    let entries = [vec![(&old, ""); 10_000], vec![(&new, ""); 10_000], vec![(&new, "app:1")]].concat();
+    assert_eq!(loaded(&indexed(files.clone(), &entries), AMD).unwrap(), [new["digest"].clone()]);
+    let large = json!({"schemaVersion": 2, "annotations": {"a": "b".repeat(3 << 20)}});
+    let large = files.blob("manifest.v1+json", large.to_string().as_bytes());
+    assert_refused(loaded(&indexed(files, &vec![(&large, "app:1"); 10_000]), AMD), "more than 128 MiB");
+}
+
 #[test]
 fn plain_mistakes_are_found_when_archives_are_opened() {
     let folder = tempfile::tempdir().unwrap();
@@ -209,7 +330,7 @@ fn plain_mistakes_are_found_when_archives_are_opened() {
         (Vec::new(), "is empty"),
         (gzip(b"FROM scratch"), "not an image archive"),
         (Files::default().with("bin/sh", LAYER).tar(), "not an image archive"),
-        (vec![0x28, 0xb5, 0x2f, 0xfd], "zstd -dc"),
+        (vec![0x28, 0xb5, 0x2f, 0xfd], "is damaged"),
         (sound[..520].to_vec(), "is damaged"),
     ] {
         std::fs::write(&paths[0], bytes).unwrap();
