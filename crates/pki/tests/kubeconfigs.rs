@@ -55,6 +55,22 @@ fn kubeconfigs_of_other_tools_are_read() {
 }
 
 #[test]
+fn what_kubectl_reads_is_read() {
+    let plain = "current-context: c\ncontexts: [{name: c, context: {cluster: k, user: u}}]\n\
+                 clusters: [{name: k, cluster: {server: 'https://h', certificate-authority-data: YWJjZGVm}}]\n\
+                 users: [{name: u, user: {token: t}}]\n";
+    for (from, to) in [
+        ("current-context: c", "current-context: old\ncurrent-context: c"),
+        ("YWJjZGVm", "\"YWJj\\nZGVm\\n\""),
+        ("token: t", "token: t, client-certificate-data: '', client-key-data: ''"),
+        ("users: [", "users: [{user: null}, "),
+    ] {
+        let found = Kubeconfig::parse(plain.replace(from, to).as_bytes()).unwrap();
+        assert_eq!(found, Kubeconfig::parse(plain.as_bytes()).unwrap(), "{to}");
+    }
+}
+
+#[test]
 fn a_no_break_space_at_the_end_of_the_file_belongs_to_the_name() {
     let yaml = ClientKubeconfig { cluster: "a\u{a0}".into(), ..admin() }.issue(&ca(), now()).unwrap();
     assert_eq!(Kubeconfig::parse(yaml.expose()).unwrap().context, "a-admin@a\u{a0}");

@@ -41,7 +41,7 @@ impl std::error::Error for KubeconfigError {}
 pub(crate) async fn config(bytes: &[u8]) -> Result<Config, KubeconfigError> {
     let text = pki::secret_text(bytes).ok_or(KubeconfigError::Unreadable)?;
     // The message of the parser may quote the text, which contains keys.
-    let parsed = Kubeconfig::from_yaml(&text).map_err(|_| KubeconfigError::Unreadable)?;
+    let parsed = reconcile::connection::parse(&text).map_err(|_| KubeconfigError::Unreadable)?;
     if let Some(what) = refused(&parsed) {
         return Err(KubeconfigError::Refused(what));
     }
@@ -51,13 +51,15 @@ pub(crate) async fn config(bytes: &[u8]) -> Result<Config, KubeconfigError> {
 
 /// What is not allowed in a kubeconfig: programs, files of the manager, and servers without TLS.
 fn refused(kubeconfig: &Kubeconfig) -> Option<&'static str> {
+    // As for Go, an empty field is not set.
+    let is_set = |field: &Option<String>| field.as_ref().is_some_and(|it| !it.is_empty());
     for user in kubeconfig.auth_infos.iter().filter_map(|named| named.auth_info.as_ref()) {
         let refusals = [
             (user.exec.is_some(), "exec"),
             (user.auth_provider.is_some(), "auth-provider"),
-            (user.token_file.is_some(), "tokenFile"),
-            (user.client_certificate.is_some(), "client-certificate (a file)"),
-            (user.client_key.is_some(), "client-key (a file)"),
+            (is_set(&user.token_file), "tokenFile"),
+            (is_set(&user.client_certificate), "client-certificate (a file)"),
+            (is_set(&user.client_key), "client-key (a file)"),
         ];
         if let Some((_, what)) = refusals.into_iter().find(|(present, _)| *present) {
             return Some(what);
@@ -65,12 +67,11 @@ fn refused(kubeconfig: &Kubeconfig) -> Option<&'static str> {
     }
     for cluster in kubeconfig.clusters.iter().filter_map(|named| named.cluster.as_ref()) {
         let refusals = [
-            (cluster.certificate_authority.is_some(), "certificate-authority (a file)"),
+            (is_set(&cluster.certificate_authority), "certificate-authority (a file)"),
             (
-                cluster
-                    .proxy_url
-                    .as_ref()
-                    .is_some_and(|url| !url.starts_with("http://") && !url.starts_with("https://")),
+                cluster.proxy_url.as_ref().is_some_and(|url| {
+                    !url.is_empty() && !url.starts_with("http://") && !url.starts_with("https://")
+                }),
                 "a proxy-url without http or https",
             ),
             // Otherwise whoever writes the Secret could make the manager send requests to services in its network, and
@@ -105,6 +106,7 @@ mod tests {
             with("", "exec: {command: /bin/false, apiVersion: client.authentication.k8s.io/v1}"),
             with("", "auth-provider: {name: oidc, config: {}}"),
             with("", "tokenFile: /etc/passwd"),
+            with("", "tokenFile: '', tokenFile: /etc/passwd"),
             with("", "client-certificate: /etc/passwd"),
             with("", "client-key: /etc/passwd"),
             with(", certificate-authority: /etc/passwd", "token: t"),
@@ -143,6 +145,15 @@ mod tests {
         let text = format!("\u{feff}{}", with("", "token: t").replace('\n', "\r\n"));
         let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         assert_eq!(config(&bytes).await.unwrap().cluster_url.host(), Some("127.0.0.1"));
+    }
+
+    #[tokio::test]
+    async fn repeated_keys_and_empty_fields_are_read_as_by_kubectl() {
+        let cluster = ", server: 'https://127.0.0.2:1', certificate-authority: '', proxy-url: ''";
+        let config =
+            config(with(cluster, "token: t, tokenFile: '', client-key: ''").as_bytes()).await.unwrap();
+        assert_eq!(config.cluster_url.host(), Some("127.0.0.2"));
+        assert!(config.auth_info.token_file.is_none() && config.auth_info.client_key.is_none());
     }
 
     #[tokio::test]

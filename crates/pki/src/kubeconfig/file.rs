@@ -121,8 +121,11 @@ impl Kubeconfig {
     pub fn parse(text: &[u8]) -> Result<Self, PkiError> {
         let text =
             zeroize::Zeroizing::new(crate::secret_document(text).ok_or_else(|| wrong("it is not text"))?);
-        let file: File = serde_saphyr::from_str(text.trim_ascii_end())
-            .map_err(|why| wrong(first_line(&why.without_snippet().to_string())))?;
+        // kubectl reads more than the library, such as a key that is repeated.
+        let like_kubectl = || serde_json::from_value(kubectl_yaml::kubeconfig(&text).ok()?).ok();
+        let file: File = serde_saphyr::from_str(text.trim_ascii_end()).or_else(|why| {
+            like_kubectl().ok_or_else(|| wrong(first_line(&why.without_snippet().to_string())))
+        })?;
         let context = match file.contexts.iter().position(|context| context.name == file.current_context) {
             Some(place) => &file.contexts[place],
             None if file.current_context.is_empty() && file.contexts.len() == 1 => &file.contexts[0],
@@ -156,7 +159,9 @@ impl Kubeconfig {
 
 fn credentials(user: &User) -> Result<Credentials, PkiError> {
     Ok(match user {
-        User { client_certificate_data: Some(certificate), client_key_data: Some(key), .. } => {
+        User { client_certificate_data: Some(certificate), client_key_data: Some(key), .. }
+            if !key.is_empty() =>
+        {
             Credentials::Certificate {
                 certificate: decode("client-certificate-data", certificate)?,
                 key: decode("client-key-data", key)?.into(),
@@ -168,7 +173,9 @@ fn credentials(user: &User) -> Result<Credentials, PkiError> {
 }
 
 fn decode(field: &str, text: &str) -> Result<Vec<u8>, PkiError> {
-    STANDARD.decode(text.trim()).map_err(|_| wrong(format!("{field} is not valid base64")))
+    // Go ignores the line breaks of `base64` without `-w0`.
+    let joined = zeroize::Zeroizing::new(text.trim().replace(|it: char| it.is_ascii_whitespace(), ""));
+    STANDARD.decode(joined.as_bytes()).map_err(|_| wrong(format!("{field} is not valid base64")))
 }
 
 fn wrong(why: impl std::fmt::Display) -> PkiError {

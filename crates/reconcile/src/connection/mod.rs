@@ -3,8 +3,10 @@
 //! The client library has a loader too, but that always reads the proxy variables, compares `NO_PROXY` with the proxy
 //! instead of the server, and fails on entries that it does not know.
 
+mod file;
 mod proxies;
 mod tls;
+mod token_file;
 
 use std::path::{Path, PathBuf};
 
@@ -15,6 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub use file::parse;
 pub use proxies::Proxies;
 pub use tls::{builder, install_crypto};
 
@@ -87,7 +90,7 @@ pub fn kubeconfig_of_process(path: Option<&Path>) -> anyhow::Result<Option<Kubec
     }
     let mut merged = Kubeconfig::default();
     for path in paths {
-        let mut file = Kubeconfig::read_from(&path).with_context(|| path.display().to_string())?;
+        let mut file = file::read(&path).with_context(|| path.display().to_string())?;
         // kubectl writes an empty one into all files but the first that has one.
         file.current_context = set(file.current_context);
         merged = merged.merge(file)?;
@@ -103,7 +106,6 @@ pub fn certificates(text: &[u8]) -> anyhow::Result<Vec<Vec<u8>>> {
 
 /// A cluster or a user as Go reads it: without empty fields, and without line breaks in base64.
 fn tidied<T: Serialize + DeserializeOwned>(part: &T) -> anyhow::Result<T> {
-    const FILES: [&str; 4] = ["certificate-authority", "client-certificate", "client-key", "tokenFile"];
     let mut part = serde_json::to_value(part)?;
     if let Value::Object(fields) = &mut part {
         fields.retain(|name, value| {
@@ -111,9 +113,7 @@ fn tidied<T: Serialize + DeserializeOwned>(part: &T) -> anyhow::Result<T> {
             if name.ends_with("-data") {
                 text.retain(|letter| !letter.is_ascii_whitespace());
             }
-            // The library has turned an empty path into the folder of the kubeconfig.
-            let is_folder = FILES.contains(&name.as_str()) && text.ends_with(std::path::is_separator);
-            !text.is_empty() && !is_folder
+            !text.is_empty()
         });
     }
     serde_json::from_value(part).ok().context("its settings cannot be read")

@@ -17,8 +17,10 @@ use rustls::crypto::{CryptoProvider, KeyProvider};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::{Signer, SigningKey};
 use rustls::{SignatureAlgorithm, SignatureScheme};
-use tower::BoxError;
 use tower::util::BoxService;
+use tower::{BoxError, ServiceExt as _};
+
+use super::token_file::TokenFile;
 
 type Service = BoxService<Request<Body>, Response<Box<DynBody>>, BoxError>;
 type Builder = ClientBuilder<Service>;
@@ -34,7 +36,15 @@ pub fn install_crypto() {
 }
 
 /// A client for these settings, to which layers can be added.
-pub fn builder(config: Config) -> kube::Result<Builder> {
+pub fn builder(mut config: Config) -> kube::Result<Builder> {
+    let Some(token) = TokenFile::take(&mut config.auth_info) else { return with_any_version(config) };
+    Ok(with_any_version(config)?.with_layer(&tower::layer::layer_fn(|service: Service| {
+        let mut token = token.clone();
+        service.map_request(move |request| token.authorize(request)).boxed()
+    })))
+}
+
+fn with_any_version(config: Config) -> kube::Result<Builder> {
     install_crypto();
     match pinned::builder(config.clone()) {
         Err(error) if error.to_string().contains("UnsupportedCertVersion") => {
