@@ -137,6 +137,15 @@ fn template(text: &str, column: usize, wanted: usize) -> Option<String> {
     text.chars().all(printable).then_some(block)
 }
 
+/// The content of a file by the former rules. Go's YAML takes a tab at the start of a block for indentation, unless the
+/// block states that. Its lines keep their columns, on which such a template relies.
+fn legacy_block(text: String) -> Result<String, RenderError> {
+    let begins_with_tab = text.trim_start_matches([' ', '\n']).starts_with('\t');
+    let block = field("content", LitString(text))?;
+    let is_stated = block.lines().next().is_some_and(|header| header.contains('2'));
+    Ok(if begins_with_tab && !is_stated { block.replacen('|', "|2", 1) } else { block })
+}
+
 fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<String, RenderError> {
     let File { path, content, permissions, owner, append, rendering } = file;
     let bad_path = || RenderError::Path { index, path: path.clone() };
@@ -159,7 +168,7 @@ fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<
         Some(text) if rules == Jinja::Legacy && rules.renders(*rendering, text) => {
             match jinja::protected(text) {
                 text if !text.chars().all(printable) => return Err(no_text()),
-                text if text.contains('\n') => field("content", LitString(text))?,
+                text if text.contains('\n') => legacy_block(text)?,
                 text => field("content", text)?,
             }
         }

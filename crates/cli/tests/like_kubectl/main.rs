@@ -1,6 +1,7 @@
 //! With the same kubeconfig and variables, the plugin and kubectl reach a real API server by the same route.
 
 mod proxy;
+mod yaml;
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -35,8 +36,13 @@ const CASES: &[(&str, (&str, &str), bool)] = &[
     ("KUBECONFIG=config:missing", SAME, false),
     ("KUBECONFIG=:empty:unset:config", SAME, false),
     ("", ("admin.crt", "v1.crt"), false),
-    ("", ("client-certificate: admin.crt, client-key: admin.key", EXEC), false),
+    ("", (CERTIFICATE, EXEC), false),
     ("", ("PORT", "PORT/"), false),
+    ("", ("current-context: c", "current-context: old\ncurrent-context: c"), false),
+    ("", ("client-key:", "client-key: missing, client-key:"), false),
+    ("", ("contexts: [", "contexts: [{name: unfinished, context: {namespace: a}}, "), false),
+    ("", ("kind:", "extensions: [{name: commit, extension: {id: 8e41234}}]\nkind:"), false),
+    ("", ("kind:", "note: \"two\nlines\"\nkind:"), false),
     ("", ("\n", "\r\n"), false),
     ("", ("user: u", "user: u, namespace: ''"), false),
     ("", ("server:", "certificate-authority-data: '', server:"), false),
@@ -61,6 +67,8 @@ const FLAGS: &[(&str, (&str, &str), &str)] = &[
     ("--cluster=c --user=u", ("current-context: c", ""), ""),
     ("--user=stranger", SAME, "stranger"),
     ("--token=wrong", ("user: u}", "}"), "Unauthorized"),
+    ("", (CERTIFICATE, "tokenFile: token"), "Unauthorized"),
+    ("", (CERTIFICATE, "tokenFile: token, token: \"not\\nsent\""), "Unauthorized"),
     (
         "--kubeconfig=empty --server=https://127.0.0.1:PORT --certificate-authority=ca.crt --client-certificate=admin.crt --client-key=admin.key",
         SAME,
@@ -68,6 +76,7 @@ const FLAGS: &[(&str, (&str, &str), &str)] = &[
     ),
     ("", ("0.0.0.0:PORT", "127.0.0.1:0"), "server 127.0.0.1:0"),
 ];
+const CERTIFICATE: &str = "client-certificate: admin.crt, client-key: admin.key";
 const EXEC: &str =
     "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: /bin/cat, args: [exec], env: null}";
 const SAME: (&str, &str) = ("", "");
@@ -75,6 +84,7 @@ const SAME: (&str, &str) = ("", "");
 /// Writes the other files of the cases, and prints the CA in base64 of several lines. OpenSSL has `-x509v1` from 3.2 on.
 const FILES: &str = r#"
 : > empty
+echo wrong > token
 echo 'current-context: ""' > unset
 request='req -new -key admin.key -subj /O=system:masters/CN=old' ca='-CA ca.crt -CAkey ca.key -set_serial 1 -out v1.crt'
 openssl $request -x509v1 $ca || openssl $request | openssl x509 -req $ca
