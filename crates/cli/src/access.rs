@@ -26,9 +26,16 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
 /// The command `kubeconfig` without `--for`.
-pub async fn print(management: &Management, target: &Target) -> Result<()> {
+pub async fn print(management: &Management, target: &Target, context_name: Option<&str>) -> Result<()> {
     let found = find(management, target).await?;
-    output::result(&as_text(&read(management, &target.name, found.hosted.as_ref()).await?)?)
+    let kubeconfig = read(management, &target.name, found.hosted.as_ref()).await?;
+    output::result(&as_text(&renamed(kubeconfig, context_name))?)
+}
+
+/// Of entries with one name, kubectl keeps the first when it merges files, so all three need another.
+pub fn renamed(kubeconfig: Kubeconfig, name: Option<&str>) -> Kubeconfig {
+    let Some(name) = name else { return kubeconfig };
+    Kubeconfig { cluster: name.to_owned(), user: name.to_owned(), context: name.to_owned(), ..kubeconfig }
 }
 
 /// The kubeconfig for users; `hosted` is the `k0smotron.io` Cluster, if the cluster has one.

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::tree::{Part, Report};
 use super::why::Finding;
-use crate::output::{printable, roughly};
+use crate::output::{one_line, roughly};
 
 /// Of more parts without findings, only these are listed.
 const MOST_HEALTHY: usize = 10;
@@ -34,9 +34,9 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
     let headings = lines.iter().filter(|(_, state)| state.is_some());
     let width = headings.map(|(heading, _)| heading.chars().count()).max().unwrap_or(0);
     let text = |(heading, state): &Line| {
-        format!("{heading:width$}   {}", state.as_deref().unwrap_or_default()).trim_end().to_owned() + "\n"
+        one_line(format!("{heading:width$}   {}", state.as_deref().unwrap_or_default()).trim_end()) + "\n"
     };
-    printable(&lines.iter().map(text).collect::<String>())
+    lines.iter().map(text).collect()
 }
 
 /// `first` begins the line of the part itself, and `further` all others.

@@ -131,7 +131,7 @@ fn warn_of_other_roles(bindings: &[Value], holder: &str) {
     for binding in bindings.iter().filter(|it| binds(it, holder) && !is_issued(it, holder)) {
         output::note(&format!(
             "Warning: binding {}, which the plugin does not manage, gives {} to whoever has the name {holder}.",
-            name(binding),
+            output::one_line(name(binding)),
             Grant::of(binding)
         ));
     }

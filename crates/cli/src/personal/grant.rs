@@ -27,7 +27,13 @@ pub struct Grant {
 /// ServiceAccounts store this text.
 impl fmt::Display for Grant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} in {}", self.role, self.namespace.as_deref().unwrap_or("all namespaces"))
+        // The name of a role may contain any character.
+        write!(
+            f,
+            "{} in {}",
+            crate::output::one_line(&self.role),
+            self.namespace.as_deref().unwrap_or("all namespaces")
+        )
     }
 }
 

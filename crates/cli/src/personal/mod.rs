@@ -35,6 +35,9 @@ pub struct Request {
     /// How long it is valid; at least 10m
     #[arg(long, default_value = "1h", requires = "holder", value_parser = grant::seconds)]
     ttl: u32,
+    /// Call the context, cluster and user in the file so, to merge it with that of a cluster of the same name
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    context_name: Option<String>,
 }
 
 #[derive(clap::Args)]
@@ -48,14 +51,15 @@ pub struct Options {
 
 /// The command `kubeconfig`.
 pub async fn kubeconfig(management: &Management, target: &Target, request: &Request) -> Result<()> {
-    let Some(holder) = &request.holder else { return access::print(management, target).await };
+    let context_name = request.context_name.as_deref();
+    let Some(holder) = &request.holder else { return access::print(management, target, context_name).await };
     let grant = Grant { role: request.role.clone(), namespace: request.within.clone() };
     grant.check()?;
     let cluster = Workload::reach(management, target).await?;
     let revoke = format!("{} --revoke {holder}", management.command("access", &target.to_string()));
     let issued = cluster.ask(async |accounts| accounts.issue(holder, &grant, request.ttl, &revoke).await);
     let (secret, expiry) = issued.await?;
-    output::result(&file(&cluster.admin, &target.name, holder, &grant, secret)?)?;
+    output::result(&file(&cluster.admin, &target.name, holder, &grant, secret, context_name)?)?;
     output::note(&format!("This gives {holder} the role {grant} until {expiry}.\nTo revoke it: {revoke}"));
     if ["edit", "admin", "cluster-admin"].contains(&&*grant.role) {
         output::note(
@@ -128,11 +132,13 @@ fn file(
     holder: &str,
     grant: &Grant,
     token: SecretBytes,
+    context_name: Option<&str>,
 ) -> Result<String> {
     let user = format!("{holder}@{cluster}");
     let personal =
         Kubeconfig { context: user.clone(), user, credentials: Credentials::Token(token), ..admin.clone() };
-    let mut file: Value = serde_saphyr::from_str(&access::as_text(&personal)?)?;
+    let mut file: Value =
+        serde_saphyr::from_str(&access::as_text(&access::renamed(personal, context_name))?)?;
     if let Some(namespace) = &grant.namespace {
         file["contexts"][0]["context"]["namespace"] = json!(namespace);
     }

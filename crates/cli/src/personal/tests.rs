@@ -84,6 +84,12 @@ fn bindings_of_others_are_listed_but_not_revoked() {
 }
 
 #[test]
+fn the_name_of_a_role_cannot_forge_a_row() {
+    let bindings = [grant("view\nbob\r", None).binding("alice")];
+    assert_eq!(table(&["alice".into()], &bindings), "NAME    ROLES\nalice   view bob  in all namespaces\n");
+}
+
+#[test]
 fn the_file_has_the_route_of_the_administrator_but_not_the_key() {
     let admin = Kubeconfig {
         cluster: "shop-k0s".into(),
@@ -95,7 +101,11 @@ fn the_file_has_the_route_of_the_administrator_but_not_the_key() {
         server_name: Some("kubernetes".into()),
         credentials: Credentials::Certificate { certificate: vec![1], key: SecretBytes::new("key") },
     };
-    let text = file(&admin, "shop", "alice", &grant("edit", Some("no")), SecretBytes::new("t")).unwrap();
+    let named = |name| {
+        file(&admin, "shop", "alice", &grant("edit", Some("no")), SecretBytes::new("t"), name).unwrap()
+    };
+    let (text, live) = (named(None), Kubeconfig::parse(named(Some("live")).as_bytes()).unwrap());
+    assert_eq!([live.cluster, live.user, live.context], ["live"; 3]);
     assert!(!text.contains("client-") && text.contains("namespace: \"no\""), "{text}");
     let (user, credentials) = ("alice@shop".to_owned(), Credentials::Token(SecretBytes::new("t")));
     let expected = Kubeconfig { context: user.clone(), user, credentials, ..admin };

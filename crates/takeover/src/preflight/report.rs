@@ -160,13 +160,16 @@ impl fmt::Display for Report {
         // Blocks come last, where they stay on the screen.
         let mut entries: Vec<_> = self.entries.iter().collect();
         entries.sort_by_key(|entry| entry.findings.iter().map(|it| it.severity == Severity::Block).max());
+        // Messages quote fields, in which a line break would forge a finding.
+        let mut line = |text: &str| writeln!(f, "{}", text.replace('\n', " "));
         for Entry { object, summary, findings, edits } in entries {
-            writeln!(f, "{}", format!("{object}: {summary}").trim_end())?;
+            line(format!("{object}: {summary}").trim_end())?;
             for Finding { code, severity, message, remedy } in findings {
-                writeln!(f, "  {severity:?} {code:?}: {message}\n    Remedy: {remedy}")?;
+                line(&format!("  {severity:?} {code:?}: {message}"))?;
+                line(&format!("    Remedy: {remedy}"))?;
             }
             for edit in edits {
-                writeln!(f, "  Edit: {}", edit.message)?;
+                line(&format!("  Edit: {}", edit.message))?;
             }
         }
         let verdict = if self.blocks == 0 { "You can continue." } else { "Resolve the blocks first." };
