@@ -138,9 +138,20 @@ groups:
       summary: The control plane of {{ $labels.namespace }}/{{ $labels.cluster }} depends on one node or zone.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronnotresilient
 
+  - alert: K0smotronUnknownFeature
+    # The second part is for single workers, hosts and Snapshots, and for control planes that the manager cannot read.
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{reason=~"UnknownFeature|FeaturePruned"})
+      or on () sum(k0smotron_waiting_objects{reason="HeldByFeature"}) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: After a rollback, k0smotron leaves {{ with $labels.cluster }}{{ $labels.namespace }}/{{ . }}{{ else }}objects{{ end }} alone, so nothing is repaired or backed up.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronunknownfeature
+
   - alert: K0smotronPausedTooLong
     expr: |
-      max by (namespace, cluster) (k0smotron_object_condition{type="Paused", status="True"})
+      max by (namespace, cluster) (k0smotron_object_condition{type="Paused", reason="Paused"})
       unless on (namespace, cluster) k0smotron_object_condition{reason="Hibernated"}
     for: 1h
     labels: {severity: warning}
@@ -155,6 +166,16 @@ groups:
     annotations:
       summary: The database of {{ $labels.namespace }}/{{ $labels.cluster }} has used over 70% of its space.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotrondatabasealmostfull
+
+  - alert: K0smotronCertificatesNotRenewed
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{type="CertificatesRenewed", status="False"})
+      unless on (namespace, cluster) k0smotron_object_condition{type="Deleting", status="True"}
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: The controllers of {{ $labels.namespace }}/{{ $labels.cluster }} must be restarted or replaced before their certificates expire.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncertificatesnotrenewed
 
   - alert: K0smotronCertificateExpiring
     expr: |

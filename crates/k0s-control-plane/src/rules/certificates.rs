@@ -1,5 +1,6 @@
 //! k0s issues its certificates only when it starts, so controllers are restarted before those expire (I-30).
 
+mod by_hand;
 mod expiry;
 
 use api::reasons::k0s_control_plane::{events, reconciled};
@@ -9,6 +10,7 @@ use k0s::Update;
 use membership::{Cause, Record, Restarts};
 use reconcile::Event;
 
+pub use by_hand::condition;
 pub use expiry::{Validity, record};
 
 use crate::model::annotations::{CONFIG_HASH, CREATED_FROM};
@@ -78,19 +80,19 @@ pub fn times(observed: &Observed) -> impl Iterator<Item = Timestamp> {
     validities(observed).flat_map(|(machine, it)| [Some(it.due()), spared_until(machine)]).flatten()
 }
 
+/// Whose certificates expire, and when the first do.
+fn summary(due: &[(&OwnMachine, Validity)]) -> Option<String> {
+    let until = due.first()?.1.until;
+    let names = due.iter().map(|(machine, _)| machine.name()).collect::<Vec<_>>().join(", ");
+    Some(format!("the k0s certificates of {names} may expire as early as {until:.0}"))
+}
+
 pub fn warning(observed: &Observed) -> Option<Event> {
-    let all = expiring(observed);
-    let until = all.first()?.1.until;
-    let names = all.iter().map(|(machine, _)| machine.name()).collect::<Vec<_>>().join(", ");
-    let next = match update(observed) {
-        Ok(_) => "they are renewed one controller at a time; see the condition Reconciled".to_owned(),
-        Err(why) => format!(
-            "there is no automatic restart, because {why}; replace the Machines with spec.rollout.after, or restart \
-             k0s on one host at a time and put the new expiry into its Machine's annotation {}",
-            cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY
-        ),
-    };
-    let message = format!("the k0s certificates of {names} may expire as early as {until:.0}; {next}");
+    let summary = summary(&expiring(observed))?;
+    let message = condition(observed).map_or_else(
+        || format!("{summary}; they are renewed one controller at a time; see the condition Reconciled"),
+        |it| it.message,
+    );
     Some(Event::warning(events::CERTIFICATES_EXPIRING, message))
 }
 

@@ -163,3 +163,91 @@ fn the_shorter_lifetime_counts_and_the_metric_ends_with_the_control_plane() {
     expiries.forget(&key);
     assert!(!metrics.text().contains("m0"));
 }
+
+fn renewed(observed: &Observed) -> Option<(String, String)> {
+    let found = plan(observed).conditions.into_iter().find(|it| it.type_ == "CertificatesRenewed")?;
+    assert_eq!(found.status, reconcile::ConditionStatus::False);
+    Some((found.reason, found.message))
+}
+
+fn pre_installed() -> Observed {
+    in_november(json!({"k0sConfigSpec": {"preInstalledK0s": true}}))
+}
+
+/// The value in the command that the condition offers for this Machine.
+fn offered(observed: &Observed, name: &str) -> String {
+    let (reason, message) = renewed(observed).unwrap();
+    assert_eq!(reason, "RestartNeeded");
+    let command = format!("`kubectl annotate machines.cluster.x-k8s.io {name} -n ns --overwrite {EXPIRY}=");
+    message.split_once(&command).unwrap().1.trim_end_matches('`').to_owned()
+}
+
+#[test]
+fn c96_the_condition_leads_through_the_restart_of_each_controller() {
+    assert_eq!(renewed(&in_november(json!({}))), None);
+    let mut observed = pre_installed();
+    for at in 0..3 {
+        let value = offered(&observed, &format!("m{at}"));
+        assert_eq!(value, "2027-11-01T03:48:00Z");
+        machine(&mut observed, at).annotations_mut().insert(EXPIRY.into(), value);
+    }
+    assert!(renewed(&observed).is_none() && warning(&observed).is_none());
+}
+
+#[test]
+fn c96_a_replacement_is_advised_until_it_is_due() {
+    let mut observed = in_november(json!({"updateStrategy": "Recreate"}));
+    let (reason, message) = renewed(&observed).unwrap();
+    assert!(reason == "ReplacementNeeded" && message.contains("set spec.rollout.after"), "{message}");
+    let mut of_class = in_november(json!({"updateStrategy": "Recreate"}));
+    of_class.cluster.as_mut().unwrap().spec.topology = from_value(json!({"version": "v1.36.3"})).unwrap();
+    assert!(renewed(&of_class).unwrap().1.contains("spec.topology.controlPlane.rollout.after"));
+
+    edit(&mut observed, json!({"rollout": {"after": "2026-11-10T00:00:00Z"}}));
+    assert!(renewed(&observed).is_none() && plan(&observed).disruptive);
+    for days in [7, 90] {
+        let rollout = json!({"before": {"certificatesExpiryDays": days}});
+        assert_eq!(renewed(&in_november(json!({"updateStrategy": "Recreate", "rollout": rollout}))), None);
+    }
+}
+
+#[test]
+fn c96_what_no_rollout_can_replace_is_restarted() {
+    let after = json!({"after": "2026-11-10T00:00:00Z"});
+    let sqlite = json!({"k0s": {"spec": {"storage": {"type": "kine"}}}});
+    let change =
+        json!({"replicas": 1, "updateStrategy": "Recreate", "k0sConfigSpec": sqlite, "rollout": after});
+    let mut single = with_spec(1, change);
+    shown(&mut single).members = None;
+    single.now = pre_installed().now;
+    offered(&single, "m0");
+
+    let mut is_endpoint = in_november(json!({"updateStrategy": "Recreate", "rollout": after}));
+    let host = Arc::make_mut(is_endpoint.machines[1].infrastructure.as_mut().unwrap());
+    host.fact.addresses = from_value(json!([{"type": "InternalDNS", "address": "lb"}])).unwrap();
+    offered(&is_endpoint, "m0");
+}
+
+#[test]
+fn c96_only_a_restart_helps_once_an_expired_cluster_does_not_answer() {
+    for (strategy, before) in [("InPlace", None), ("Recreate", Some("ReplacementNeeded"))] {
+        let mut observed = in_november(json!({ "updateStrategy": strategy }));
+        observed.workload = Reach::No("certificate has expired".into());
+        assert_eq!(renewed(&observed).map(|it| it.0).as_deref(), before);
+        observed.now = "2027-01-01T00:00:00Z".parse().unwrap();
+        offered(&observed, "m0");
+    }
+}
+
+#[test]
+fn c97_the_offered_expiry_is_neither_later_than_the_real_one_nor_due_at_once() {
+    let (mut observed, mut values) = (pre_installed(), std::collections::BTreeSet::new());
+    let days = |count: i64| jiff::SignedDuration::from_hours(24 * count);
+    for _ in 0..1000 {
+        let value: jiff::Timestamp = offered(&observed, "m0").parse().unwrap();
+        assert!(observed.now + days(334) < value && value < observed.now + days(365), "{value}");
+        values.insert(value);
+        observed.now += days(1);
+    }
+    assert_eq!(values.len(), 34, "the message should change once a month");
+}

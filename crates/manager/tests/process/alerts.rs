@@ -49,6 +49,7 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
     let expiring = cluster("certificate_expiry_timestamp_seconds", "9e7x10 1e6x90 9e7x40");
     let overdue = cluster("backup_due_timestamp_seconds", "600x101 9e7x40");
     let doomed = || condition("Resilient", "False", "VolumesDeleted");
+    let unrenewed = || condition("CertificatesRenewed", "False", "RestartNeeded");
     let paused = |values| cluster("object_condition type='Paused',status='True',reason='Paused'", values);
     let asleep = cluster("object_condition type='Available',status='False',reason='Hibernated'", ALWAYS);
     vec![
@@ -96,6 +97,14 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
                 cluster("database_size_bytes", "69x10 71x90 5x40"),
                 cluster("database_limit_bytes", "100x140"),
             ],
+        ),
+        ("CertificatesNotRenewed", vec![unrenewed()]),
+        ("", vec![unrenewed(), condition("Deleting", "True", "Deleting")]),
+        ("UnknownFeature", vec![condition("Paused", "True", "UnknownFeature"), down()]),
+        ("UnknownFeature", vec![condition("Paused", "True", "FeaturePruned")]),
+        (
+            "UnknownFeature",
+            vec![manager("k0smotron_waiting_objects reason='HeldByFeature'", "0x10 1x90 0x40")],
         ),
         ("CertificateExpiring", vec![expiring]),
         ("BackupStale", vec![overdue]),

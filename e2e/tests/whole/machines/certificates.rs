@@ -10,7 +10,7 @@ use testbed::machine::Machine;
 use super::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, MACHINE, name, workload_client};
 
-const EXPIRY: &str = "machine.cluster.x-k8s.io/certificates-expiry";
+pub const EXPIRY: &str = "machine.cluster.x-k8s.io/certificates-expiry";
 /// With this lifetime, a restart is due so long after the join.
 pub const SHORT_LIFETIME: &str = "30m";
 const DUE_AFTER: Duration = Duration::from_mins(12);
@@ -22,13 +22,13 @@ pub fn set_lifetime(spec: &mut Value, lifetime: &str) {
 }
 
 /// When the certificates of the API server, the front proxy and etcd expire.
-async fn expiries(host: &Machine) -> Result<Vec<Timestamp>> {
+pub async fn expiries(host: &Machine) -> Result<Vec<Timestamp>> {
     let script = "for file in server front-proxy-client etcd/peer; do \
                   openssl x509 -noout -enddate -dateopt iso_8601 -in /var/lib/k0s/pki/$file.crt; done";
     host.exec(script).await?.lines().map(|line| Ok(line.trim_start_matches("notAfter=").parse()?)).collect()
 }
 
-fn annotated(machine: &Value, key: &str) -> Option<Timestamp> {
+pub fn annotated(machine: &Value, key: &str) -> Option<Timestamp> {
     machine["metadata"]["annotations"][key].as_str()?.parse().ok()
 }
 

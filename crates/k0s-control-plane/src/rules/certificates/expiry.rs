@@ -56,6 +56,15 @@ impl Validity {
         self.until.duration_since(at) >= (self.margin() / 10).min(DAY * 6)
     }
 
+    /// A time until which the certificates last at least if the controller restarts at `now` or later. It moves only in
+    /// twelfths of the lifetime, so that a message with it does not change in every reconcile.
+    pub fn after_restart_from(self, now: Timestamp) -> Timestamp {
+        let (late, step) = (now.duration_since(self.due()).as_secs(), (self.lifetime.as_secs() / 12).max(1));
+        let valid_for = self.lifetime.saturating_sub(BACKDATED);
+        let from_due = valid_for.saturating_add(SignedDuration::from_secs(late - late.rem_euclid(step)));
+        self.due().checked_add(from_due).unwrap_or(Timestamp::MAX)
+    }
+
     pub fn is_too_short(self) -> bool {
         self.lifetime < SHORTEST
     }
