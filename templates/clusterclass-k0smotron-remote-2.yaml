@@ -128,6 +128,7 @@ spec:
                 properties:
                   storageClass: {type: string}
                   size: {type: string}
+                  maxSize: {type: string}
           kine:
             type: object
             properties:
@@ -187,6 +188,7 @@ spec:
           schedule: {type: string}
           timeZone: {type: string}
           keep: {type: integer, minimum: 1}
+          before: {type: array, items: {type: string, enum: [MinorUpgrade, Deletion]}}
           encryptionSecretName: {type: string, minLength: 1}
           s3:
             type: object

@@ -27,7 +27,8 @@
 #   CONTROL_PLANE_MEMORY_REQUEST    1Gi
 #   ETCD_CPU_REQUEST                50m
 #   ETCD_MEMORY_REQUEST             128Mi
-#   ETCD_VOLUME_SIZE                8Gi
+#   ETCD_VOLUME_SIZE                4Gi
+#   ETCD_VOLUME_MAX_SIZE            7Gi; the volumes grow to this size by themselves, if their StorageClass allows it
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: AWSClusterTemplate
 metadata:
@@ -455,6 +456,9 @@ kind: Cluster
 metadata:
   name: "${CLUSTER_NAME}"
   namespace: "${NAMESPACE}"
+  labels:
+    # The API server refuses to delete the cluster until you remove this label.
+    k0smotron.io/deletion-protection: "true"
   annotations:
     k0smotron.io/external-address: ${CONTROL_PLANE_EXTERNAL_ADDRESS:=""}
 spec:
@@ -528,7 +532,8 @@ spec:
         type: etcd
         etcd:
           persistence:
-            size: "${ETCD_VOLUME_SIZE:=8Gi}"
+            size: "${ETCD_VOLUME_SIZE:=4Gi}"
+            maxSize: "${ETCD_VOLUME_MAX_SIZE:=7Gi}"
           resources:
             requests:
               cpu: "${ETCD_CPU_REQUEST:=50m}"

@@ -31,6 +31,9 @@ kind: Cluster
 metadata:
   name: "${CLUSTER_NAME}"
   namespace: "${NAMESPACE}"
+  labels:
+    # The API server refuses to delete the cluster until you remove this label.
+    k0smotron.io/deletion-protection: "true"
 spec:
   clusterNetwork:
     pods:
@@ -119,6 +122,10 @@ spec:
   version: "${KUBERNETES_VERSION}+k0s"
   # A new version gets new Machines. Each joins before an old one leaves.
   updateStrategy: Recreate
+  # The certificates of k0s last a year, so a controller is replaced after nine months.
+  rollout:
+    before:
+      certificatesExpiryDays: 90
   k0sConfigSpec:
     downloadURL: ${K0S_DOWNLOAD_URL:=""}
     k0sInstallDir: "${K0S_INSTALL_DIR:=/usr/local/bin}"

@@ -34,12 +34,16 @@
 #   CONTROL_PLANE_MEMORY_REQUEST    1Gi
 #   ETCD_CPU_REQUEST                50m
 #   ETCD_MEMORY_REQUEST             128Mi
-#   ETCD_VOLUME_SIZE                8Gi
+#   ETCD_VOLUME_SIZE                4Gi
+#   ETCD_VOLUME_MAX_SIZE            7Gi; the volumes grow to this size by themselves, if their StorageClass allows it
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
   name: "${CLUSTER_NAME}"
   namespace: "${NAMESPACE}"
+  labels:
+    # The API server refuses to delete the cluster until you remove this label.
+    k0smotron.io/deletion-protection: "true"
   annotations:
     k0smotron.io/external-address: ${CONTROL_PLANE_EXTERNAL_ADDRESS:=""}
 spec:
@@ -78,6 +82,9 @@ kind: Secret
 metadata:
   name: "${CLUSTER_NAME}-vcenter"
   namespace: "${NAMESPACE}"
+  labels:
+    # The Cluster's label does not cover a provider's credentials.
+    k0smotron.io/deletion-protection: "true"
 type: Opaque
 # In a block with a stated indentation, quotes, backslashes and leading spaces stay text.
 stringData:
@@ -107,7 +114,8 @@ spec:
     type: etcd
     etcd:
       persistence:
-        size: "${ETCD_VOLUME_SIZE:=8Gi}"
+        size: "${ETCD_VOLUME_SIZE:=4Gi}"
+        maxSize: "${ETCD_VOLUME_MAX_SIZE:=7Gi}"
       resources:
         requests:
           cpu: "${ETCD_CPU_REQUEST:=50m}"

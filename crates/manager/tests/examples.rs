@@ -78,6 +78,24 @@ fn passwords_stay_text_in_cloud_templates() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn the_cloud_templates_turn_the_safeguards_on() -> Result<()> {
+    for file in ["aws-hosted", "aws-machines", "vsphere-hosted", "vsphere-machines"] {
+        let all = objects(&format!("{CLOUDS}/{file}.yaml"))?;
+        for object in &all {
+            let is_protected = object["metadata"]["labels"]["k0smotron.io/deletion-protection"] == "true";
+            assert_eq!(
+                is_protected,
+                object["kind"] == "Cluster" || object["kind"] == "Secret",
+                "{file}: {object}"
+            );
+        }
+        let field = if file.ends_with("-hosted") { "maxSize" } else { "certificatesExpiryDays" };
+        ensure!(Value::from(all).to_string().contains(field), "{file} lacks {field}");
+    }
+    Ok(())
+}
+
 /// Otherwise a second cluster would change the first one.
 #[test]
 fn only_the_cluster_has_variables_in_the_template_with_a_class() -> Result<()> {

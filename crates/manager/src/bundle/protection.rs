@@ -26,10 +26,11 @@ const GOES_ANYWAY: &str = "has(oldObject.metadata.deletionTimestamp) \
     || request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller'";
 
 /// Controllers are known by name, because a GitOps tool has all of their rights. clusterctl can change their namespace.
+/// The vSphere provider ends a deletion only after it has deleted its credentials, which our templates protect.
 const BY_CONTROLLER: &str = "request.userInfo.username in \
     ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] \
     || request.userInfo.username.matches(\
-    '^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)')";
+    '^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')";
 
 /// The policies and their bindings. A kind of cluster can only exist with the provider of control planes.
 pub(super) fn objects(bundle: Bundle) -> Vec<Value> {

@@ -67,12 +67,29 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
     found
 }
 
+/// Only the successors have these properties. Without a default, they change nothing for a Cluster that does not set them.
+fn without_safeguards(successor: &str) -> Vec<Value> {
+    let mut objects = objects(successor);
+    for variable in objects[0]["spec"]["variables"].as_array_mut().unwrap() {
+        let (parent, name) = match text(&variable["name"]) {
+            "backup" => ("", "before"),
+            "storage" => ("/properties/etcd/properties/persistence", "maxSize"),
+            _ => continue,
+        };
+        let properties =
+            variable.pointer_mut(&format!("/schema/openAPIV3Schema{parent}/properties")).unwrap();
+        let property = properties.as_object_mut().unwrap().remove(name).unwrap();
+        assert!(property["default"].is_null(), "{successor}: {name}");
+    }
+    objects
+}
+
 /// A class without the variables that were added later. These must change nothing for a Cluster that does not set them.
 fn as_published(class: &str) -> Vec<Value> {
-    let mut objects = objects(class);
     if class.ends_with("-2") {
-        return objects;
+        return without_safeguards(class);
     }
+    let mut objects = objects(class);
     let mut names = vec!["backup", "restore", "audit", "secretsEncryption"];
     names.extend((class == "k0s-remote").then_some("updateStrategy"));
     if class.starts_with("k0smotron-") {
@@ -213,11 +230,13 @@ fn workers_of_a_pool_are_replaced_without_a_free_host() {
 
 /// So moving a cluster to the successor leaves its control plane alone.
 #[test]
-fn a_successor_differs_only_in_how_it_treats_dead_workers() {
+fn a_successor_differs_only_in_its_safeguards_and_in_how_it_treats_dead_workers() {
     for class in SUPERSEDED {
         let successor = format!("{class}-2");
-        let mut new: Vec<Value> =
-            serde_json::from_str(&json!(objects(&successor)).to_string().replace(&successor, class)).unwrap();
+        let mut new: Vec<Value> = serde_json::from_str(
+            &json!(without_safeguards(&successor)).to_string().replace(&successor, class),
+        )
+        .unwrap();
         let workers = new[0]["spec"]["workers"]["machineDeployments"][0].as_object_mut().unwrap();
         assert!(workers.remove("deletion").is_some() && workers.remove("healthCheck").is_some(), "{class}");
         let is_of_workers = |it: &&mut Value| {

@@ -146,6 +146,19 @@ async fn controllers_and_remedies_work(bed: &Bed, namespace: &str) -> Result<()>
         let controller = bed.server.client_as(user, &["system:masters"]).await?;
         assert_eq!(refusal(&controller, &host).await?, None, "{user}");
     }
+    // The vSphere provider deletes its credentials with the cluster.
+    let provider =
+        bed.server.client_as("system:serviceaccount:capv-system:capv-manager", &["system:masters"]).await?;
+    let mut credentials = object("v1", "Secret", namespace, "vcenter");
+    credentials["metadata"]["labels"] = json!({LABEL: "true"});
+    bed.apply(credentials.clone()).await?;
+    until_refused(bed, &credentials).await?;
+    assert_eq!(refusal(&provider, &credentials).await?, None);
+    // The AWS provider deletes the machines of a pool, and is not known by name.
+    let mut metadata = owned_by("AWSMachinePool");
+    metadata["labels"] = json!({CLUSTER_NAME: NAME});
+    let of_pool = create("RemoteMachine", "of-pool", metadata).await?;
+    assert_eq!(refusal(&bed.admin, &of_pool).await?, None);
     // What clusterctl has deleted protects nothing any more, although a finalizer keeps it.
     let cluster = object("cluster.x-k8s.io/v1beta2", "Cluster", namespace, NAME);
     let (clusters, kept) =
