@@ -53,11 +53,14 @@ jobs:
     - run: kind create cluster --wait 5m
     - name: Run hack/install and the plugin with the commands in README.md
       run: |
-        awk '/^...sh run$/ { found = 1; next } found && /^...$/ { exit } found' README.md >"$RUNNER_TEMP/readme.sh"
+        mkdir "$RUNNER_TEMP/bin" && PATH=$RUNNER_TEMP/bin:$PATH
+        curl -fsSLo "$RUNNER_TEMP/bin/clusterctl" https://github.com/kubernetes-sigs/cluster-api/releases/download/v1.14.2/clusterctl-linux-amd64
+        chmod +x "$RUNNER_TEMP/bin/clusterctl"
+        awk '/^...sh run$/ { found = 1; next } /^```$/ { found = 0 } found' README.md >"$RUNNER_TEMP/readme.sh"
         grep -q '^hack/install' "$RUNNER_TEMP/readme.sh"
         bash -eux "$RUNNER_TEMP/readme.sh"
     - run: kubectl k0smotron up --workers 1 -- kubectl get nodes
     - if: failure()
       run: |
         kubectl get pods,events --all-namespaces
-        kubectl logs --namespace k0smotron deployment/k0smotron-controller-manager
+        kubectl logs --namespace k0smotron deployment/k0smotron-controller-manager-control-plane

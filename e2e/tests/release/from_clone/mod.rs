@@ -38,7 +38,9 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     let user = &User::start().await?;
     let _registry = developer.joins(user).await?;
 
-    let printed = developer.runs(&commands("README.md", "Install it in your cluster")?)?;
+    let install = commands("README.md", "Install it in your cluster")?;
+    let job = commands("README.md", "Give each CI job a cluster")?;
+    let printed = developer.runs(&(install.replace(" --clusterctl", "") + &job))?;
     ensure!(printed.starts_with("Installing k0smotron (standalone) into context kind-bed"), "{printed}");
     ensure!(printed.contains("kube-node-lease"), "{printed}");
     prints(developer, IMAGES, "localhost/k0smotron:")?;
@@ -64,7 +66,7 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
 
     // From here on, the test bed's agent does the work of cert-manager.
     cluster_api::install_cert_manager_crds(&user.cluster).await?;
-    developer.runs(&commands("README.md", "With Cluster API")?)?;
+    developer.runs(&[install, commands("README.md", "Create a cluster from a class")?, job].concat())?;
     refuses(developer, "hack/install", "add --clusterctl")?;
     cluster_api::test_namespace_is_gone(&user.cluster).await?;
     developer.runs(&format!("hack/install --clusterctl --registry {REGISTRY}/team/k0smotron"))?;

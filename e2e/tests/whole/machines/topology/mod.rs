@@ -2,6 +2,7 @@
 
 mod dead_worker;
 mod hosted;
+mod manual;
 mod on_machines;
 mod v1beta1;
 
@@ -22,6 +23,7 @@ use crate::support::{
 
 pub use dead_worker::a_dead_worker_holds_up_no_upgrade;
 pub use hosted::a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology;
+pub use manual::the_manual_works_with_the_shipped_class;
 pub use on_machines::a_cluster_of_the_shipped_class_is_changed_through_its_topology;
 pub use v1beta1::classes_in_v1beta1_work_and_move_on_to_v1beta2;
 
