@@ -17,6 +17,7 @@ fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
             "token",
             "backup",
             "restore",
+            "recover",
             "support-bundle",
             "convert",
             "preflight",

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use http::Method;
 use k8s_openapi::api::core::v1::Pod;
 use kube::client::ClientBuilder;
 use kube::config::AuthInfo;
@@ -18,14 +19,18 @@ use workload::Bounded;
 use crate::cluster::model::endpoint::host_and_port;
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::members::{Database, MemberList, decimal_id, error_message};
+use crate::cluster::model::quorum::Answer;
 use forward::Forward;
 
-const PORT: u16 = 2379;
+const CLIENT_PORT: u16 = 2379;
+const PEER_PORT: u16 = 2380;
 
 /// The time limit of a request. A change of the members may have to wait for the election of a leader.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The same for a defragmentation, which copies the whole database.
 const DEFRAGMENTATION: Duration = Duration::from_mins(5);
+/// The same for a hash of the keys, which reads the whole database.
+const HASH: Duration = Duration::from_secs(20);
 
 /// The size limit of an answer, which usually has a few hundred bytes per member. Users choose the image of etcd, so
 /// an answer may be endless.
@@ -64,16 +69,30 @@ impl Connection {
     /// of another cluster by now. (The domain is the whole one, because the TLS library refuses wildcards like
     /// `*.<service>`, as it does `*.com`.)
     pub async fn to(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
+        Self::at(CLIENT_PORT, pod, identity).await
+    }
+
+    /// How far the member in a pod has got; that needs no quorum. A member that has restarted since the quorum was lost
+    /// serves no clients, and tells its revision only to peers, along with a hash.
+    pub async fn progress(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Answer> {
+        if let Ok(status) = Self::to(pod, identity).await?.call("/v3/maintenance/status", &json!({})).await {
+            return Answer::read(&status);
+        }
+        let peer = Self::at(PEER_PORT, pod, identity).await?;
+        Answer::read(&peer.request(Method::GET, HASH, "/members/hashkv", &json!({})).await?)
+    }
+
+    async fn at(port: u16, pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
         let ip = pod.fact.ip.as_ref().with_context(|| format!("pod {} has no address", pod.name))?;
         let encode = |bytes: &[u8]| {
             use base64::Engine as _;
             base64::engine::general_purpose::STANDARD.encode(bytes)
         };
         let forward = match &identity.remote {
-            Some(pods) => Some(without_permit(Forward::open(pods.clone(), pod.name.clone())).await?),
+            Some(pods) => Some(without_permit(Forward::open(pods.clone(), pod.name.clone(), port)).await?),
             None => None,
         };
-        let address = forward.as_ref().map_or_else(|| host_and_port(ip, PORT), |it| it.address.to_string());
+        let address = forward.as_ref().map_or_else(|| host_and_port(ip, port), |it| it.address.to_string());
         // No kubeconfig is loaded, so the proxy variables are never read.
         let mut config = kube::Config::new(format!("https://{address}").parse()?);
         config.root_cert =
@@ -101,7 +120,19 @@ impl Connection {
     }
 
     async fn call_within(&self, limit: Duration, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let request = http::Request::post(path)
+        self.request(Method::POST, limit, path, body).await
+    }
+
+    async fn request(
+        &self,
+        method: Method,
+        limit: Duration,
+        path: &str,
+        body: &Value,
+    ) -> anyhow::Result<Value> {
+        let request = http::Request::builder()
+            .method(method)
+            .uri(path)
             .header("content-type", "application/json")
             .body(body.to_string().into_bytes())
             .context("cannot build a request to etcd")?;

@@ -9,6 +9,7 @@ use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_o
 use super::template::Template;
 use super::{additions, service};
 use crate::cluster::model::labels::{Component, clean};
+use crate::cluster::model::quorum::QuorumRecovery;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::{Wanted, canonical};
 
@@ -53,8 +54,17 @@ pub fn client_service(wanted: &Wanted<'_>) -> DynamicObject {
 
 /// The ConfigMap with the record of the members and the file of each member that may start without data.
 pub fn members(wanted: &Wanted<'_>, record: &Record) -> DynamicObject {
+    members_during(wanted, record, None)
+}
+
+/// The same ConfigMap with the record of a quorum's recovery.
+pub(in crate::cluster) fn members_during(
+    wanted: &Wanted<'_>,
+    record: &Record,
+    recovery: Option<&QuorumRecovery>,
+) -> DynamicObject {
     let mut data = record.files(&peers(wanted));
-    data.insert("members.json".to_owned(), record.text());
+    data.insert("members.json".to_owned(), recovery.map_or_else(|| record.text(), |it| it.text_with(record)));
     wanted.origin.config_map(&wanted.names.etcd_members(), Component::Etcd, &json!(data))
 }
 

@@ -73,9 +73,11 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     }
     if healthy < quorum(all) {
         let message = format!(
-            "{healthy} of {all} members are Ready, {} are needed{}; nothing is changed until they are back or a backup is restored",
+            "{healthy} of {all} members are Ready, {} are needed{}; nothing is changed until they are back or a backup is \
+             restored{}",
             quorum(all),
-            in_brackets(pod_problem(&seen.etcd_pods))
+            in_brackets(pod_problem(&seen.etcd_pods)),
+            recover_command(situation, membership, record)
         );
         return Condition::new(type_, false, etcd_healthy::QUORUM_LOST, message);
     }
@@ -99,6 +101,18 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         if is_alone { "; to replace the only member, set spec.storage.etcd.replicas to 3" } else { "" };
     let message = format!("{all} of {all} members are Ready{remark}");
     Condition::new(type_, true, etcd_healthy::ALL_MEMBERS_HEALTHY, message)
+}
+
+/// How to restart from one of several members, if any still has its volume.
+fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &Record) -> String {
+    let (origin, members) = (&situation.seen.origin, &record.members);
+    if members.len() == 1 || !members.iter().any(|it| membership.has_durable_data(&it.name)) {
+        return String::new();
+    }
+    format!(
+        "; if their volumes are lost, restart from a surviving member: kubectl k0smotron recover {} -n {}",
+        origin.name, origin.namespace
+    )
 }
 
 fn refusal(situation: &Situation<'_>) -> Option<String> {

@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{PORT, TIMEOUT};
+use super::TIMEOUT;
 
 /// It is closed when this value is dropped.
 pub(super) struct Forward {
@@ -21,8 +21,8 @@ pub(super) struct Forward {
 
 impl Forward {
     /// The first connection is made at once, so that the error tells of a missing right.
-    pub async fn open(pods: Api<Pod>, pod: String) -> anyhow::Result<Self> {
-        let first = Forwarded::to(&pods, &pod).await;
+    pub async fn open(pods: Api<Pod>, pod: String, port: u16) -> anyhow::Result<Self> {
+        let first = Forwarded::to(&pods, &pod, port).await;
         let mut first =
             Some(first.with_context(|| format!("cannot forward a port of {pod} in the hosting cluster"))?);
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
@@ -31,10 +31,10 @@ impl Forward {
             let mut connections = JoinSet::new();
             while let Ok((local, _)) = listener.accept().await {
                 let forwarded = match first.take() {
-                    None => Forwarded::to(&pods, &pod).await.ok(),
+                    None => Forwarded::to(&pods, &pod, port).await.ok(),
                     first => first,
                 };
-                connections.extend(forwarded.map(|forwarded| forwarded.serve(local)));
+                connections.extend(forwarded.map(|forwarded| forwarded.serve(local, port)));
             }
         });
         Ok(Self { address, _task: AbortOnDropHandle::new(task) })
@@ -44,12 +44,12 @@ impl Forward {
 struct Forwarded(Portforwarder);
 
 impl Forwarded {
-    async fn to(pods: &Api<Pod>, pod: &str) -> anyhow::Result<Self> {
-        Ok(Self(tokio::time::timeout(TIMEOUT, pods.portforward(pod, &[PORT])).await??))
+    async fn to(pods: &Api<Pod>, pod: &str, port: u16) -> anyhow::Result<Self> {
+        Ok(Self(tokio::time::timeout(TIMEOUT, pods.portforward(pod, &[port])).await??))
     }
 
-    async fn serve(mut self, mut local: TcpStream) {
-        if let Some(mut remote) = self.0.take_stream(PORT) {
+    async fn serve(mut self, mut local: TcpStream, port: u16) {
+        if let Some(mut remote) = self.0.take_stream(port) {
             // The client reports a connection that breaks.
             let _ = tokio::io::copy_bidirectional(&mut local, &mut remote).await;
         }

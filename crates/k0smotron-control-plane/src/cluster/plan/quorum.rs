@@ -1,0 +1,54 @@
+//! The writes that recover a lost quorum.
+
+use std::time::Duration;
+
+use api::reasons::cluster::{etcd_healthy, events as event};
+use reconcile::{Effect, Event, Next};
+
+use super::{ClusterPlan, SOON, disrupt};
+use crate::cluster::model::quorum::Stage;
+use crate::cluster::objects::{etcd, survivor};
+use crate::cluster::rules::etcd::regain::QuorumStep;
+use crate::cluster::rules::permits::Permit;
+use crate::cluster::situation::Situation;
+
+/// How often the members of an etcd without a quorum are asked how far they have got.
+const ASK_AGAIN: Next = Next::In(Duration::from_secs(15));
+
+pub(super) fn step(
+    plan: &mut ClusterPlan,
+    situation: &Situation<'_>,
+    step: &QuorumStep,
+    permit: Option<Permit>,
+) {
+    let Situation { seen, wanted, .. } = situation;
+    plan.next = plan.next.or_sooner(SOON);
+    let effect = match step {
+        QuorumStep::Begin(recovery) => permit
+            .and(situation.record())
+            .map(|record| Effect::apply(etcd::members_during(wanted, record, Some(recovery)))),
+        QuorumStep::Record(record, recovery) => {
+            if let Some(recovery) = recovery.as_ref().filter(|it| it.stage == Stage::Starting) {
+                let message =
+                    format!("etcd restarts with the data of {}, as its only member", recovery.survivor);
+                plan.events.push(Event::normal(event::QUORUM_RECOVERED, message));
+            }
+            Some(Effect::apply(etcd::members_during(wanted, record, recovery.as_ref())))
+        }
+        QuorumStep::CreatePod(name) => (seen.etcd.as_ref().zip(seen.quorum_recovery()))
+            .map(|(set, recovery)| Effect::create(survivor::pod(wanted, name, &set.fact, &recovery))),
+        QuorumStep::DeletePod(name) => {
+            let pod = seen.recovery.quorum.pods.iter().find(|pod| pod.name == *name);
+            permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, seen, pod))
+        }
+    };
+    plan.effects.extend(effect);
+}
+
+/// Keeps the offer in the status fresh. It follows the condition, whose change alone triggers no reconcile.
+pub(super) fn accompany(plan: &mut ClusterPlan, Situation { seen, .. }: &Situation<'_>) {
+    if plan.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST) {
+        let is_known = seen.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
+        plan.next = plan.next.or_sooner(if is_known { ASK_AGAIN } else { SOON });
+    }
+}

@@ -1,0 +1,146 @@
+//! The next step in the recovery of a lost quorum (H-124 to H-126). Each stage is recorded before anything follows from it:
+//!
+//! 1. The user has confirmed the present offer: begin.
+//! 2. `Checking`: stop all pods, and try the survivor's database on a copy. Cancel if the confirmation is withdrawn, if the
+//!    quorum returns before the pods have stopped, or if a PVC would end with its pod.
+//! 3. `Rewriting`: make the survivor the only member of a new etcd, and record that.
+//! 4. `Starting`: when an API server is Ready, the rules for members delete the other PVCs. Then end, so that they add members.
+
+use api::quorum::{RECOVER_ETCD, RecoveryOffer};
+use api::reasons::cluster::restoring as reasons;
+use jiff::SignedDuration;
+
+use super::membership::Membership;
+use super::survivor::lacks_quorum;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quorum::{QuorumRecovery, Stage};
+use crate::cluster::model::record::{Phase, Record, RecordedMember};
+use crate::cluster::rules::permits::Disruption;
+use crate::cluster::rules::recovery::phases::{DataStep, Recovery, unless_gone};
+use crate::cluster::rules::storage::deleted;
+
+/// A write that is the only one of its reconcile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum QuorumStep {
+    /// Record that this recovery begins.
+    Begin(QuorumRecovery),
+    /// Record these members, and this stage or the end of the recovery.
+    Record(Box<Record>, Option<QuorumRecovery>),
+    /// Create the pod of this name.
+    CreatePod(String),
+    /// Delete the pod of this name, whose stage is over.
+    DeletePod(String),
+}
+
+impl QuorumStep {
+    /// What it needs a permit for.
+    pub fn disruption(&self) -> Option<Disruption> {
+        match self {
+            Self::Begin(_) => Some(Disruption::RecoverQuorum),
+            Self::DeletePod(_) => Some(Disruption::ScaleDown),
+            Self::Record(..) | Self::CreatePod(_) => None,
+        }
+    }
+}
+
+/// What the recovery does or waits for, unless other rules may go on.
+pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -> Option<Recovery> {
+    let (record, recovery) = (etcd.record.as_ref()?, seen.quorum_recovery());
+    let step = |step| Some(Recovery { step: Some(DataStep::Quorum(Box::new(step))), ..Recovery::default() });
+    let name = recovery.as_ref().and_then(|it| it.pod(&seen.names()));
+    // One that is ending is of an attempt that was cancelled.
+    let (pod, former): (Vec<_>, Vec<_>) =
+        seen.recovery.quorum.pods.iter().partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
+    if let Some(pod) = former.iter().find(|pod| !pod.deleting) {
+        return step(QuorumStep::DeletePod(pod.name.clone()));
+    }
+    let Some(recovery) = recovery else { return step(QuorumStep::Begin(confirmed(seen, offer?)?)) };
+    let end = QuorumStep::Record(Box::new(record.clone()), None);
+    let Some(name) = name else {
+        let are_deleted = etcd.claims.iter().all(|claim| !record.retired.contains(&claim.uid));
+        return step(end).filter(|_| seen.ready() > 0 && are_deleted);
+    };
+    if is_cancelled(seen, record, &recovery) {
+        return step(end);
+    }
+    let stopping = unless_gone(seen.now, seen.control_plane.as_ref(), &seen.pods)
+        .or_else(|| unless_gone(seen.now, seen.etcd.as_ref(), &seen.etcd_pods));
+    if stopping.is_some() {
+        return stopping;
+    }
+    // These pods belong to no StatefulSet, so their changes trigger no reconcile.
+    let wait = |message: String, seconds| {
+        let timer = seen.now.checked_add(SignedDuration::from_secs(seconds)).ok();
+        Some(Recovery { timer, progress: Some((reasons::FILLING_VOLUME, message)), ..Recovery::default() })
+    };
+    if let Some(pod) = former.first() {
+        return wait(format!("waiting for pod {} to end", pod.name), 1);
+    }
+    if seen.etcd.is_none() {
+        return wait(
+            "waiting for the StatefulSet of etcd, from whose template the next pod is made".to_owned(),
+            2,
+        );
+    }
+    let Some(pod) = pod.first() else { return step(QuorumStep::CreatePod(name)) };
+    match (pod.fact.ready_since, pod.fact.cause(), recovery.stage) {
+        (Some(_), _, Stage::Checking) => step(QuorumStep::Record(
+            Box::new(record.clone()),
+            Some(QuorumRecovery { stage: Stage::Rewriting, ..recovery }),
+        )),
+        (Some(_), ..) => {
+            let record = Box::new(of_survivor(etcd, &recovery));
+            step(QuorumStep::Record(record, Some(QuorumRecovery { stage: Stage::Starting, ..recovery })))
+        }
+        (None, None, _) => wait(format!("pod {name} works on its database"), 2),
+        (None, Some(cause), Stage::Checking) => wait(
+            format!(
+                "pod {name} fails: {cause}; no data has changed; remove that cause, or the annotation {RECOVER_ETCD}"
+            ),
+            10,
+        ),
+        (None, Some(cause), _) => {
+            wait(format!("pod {name} fails: {cause}; remove that cause, and delete the pod"), 10)
+        }
+    }
+}
+
+/// Whether no member may change, and so no PVC be deleted, because the API is not back yet (H-125).
+pub fn holds_members(seen: &Observed) -> bool {
+    seen.ready() == 0 && seen.quorum_recovery().is_some()
+}
+
+/// The recovery that the user has asked for. The confirmation fits only the data that the user has been shown.
+fn confirmed(seen: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecovery> {
+    let confirmation =
+        offer.confirmation.clone().filter(|it| seen.origin.annotations.get(RECOVER_ETCD) == Some(it))?;
+    let survivor = offer.members.iter().find(|it| Some(&it.name) == offer.survivor.as_ref())?;
+    Some(QuorumRecovery {
+        stage: Stage::Checking,
+        survivor: survivor.name.clone(),
+        claim: seen.etcd_claim(&survivor.name)?.uid.clone(),
+        confirmation,
+        // As in a restore: no database writes once a microsecond, so no client has seen this revision.
+        bump: seen.now.as_microsecond().saturating_sub(survivor.revision?).max(1),
+    })
+}
+
+fn is_cancelled(seen: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
+    let has_volume = seen.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
+    let is_wanted = seen.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
+        && lacks_quorum(seen, record)
+        && deleted::of(seen).is_none();
+    !has_volume || (recovery.stage == Stage::Checking && !is_wanted)
+}
+
+/// The record of the new etcd. It gives no pod a file with which it could start without data.
+fn of_survivor(etcd: &Membership, recovery: &QuorumRecovery) -> Record {
+    let (name, claim) = (recovery.survivor.clone(), recovery.claim.clone());
+    Record {
+        phase: Phase::Running,
+        retired: etcd.claims.iter().map(|it| it.uid.clone()).filter(|uid| *uid != claim).collect(),
+        members: vec![RecordedMember { name, claim, ..RecordedMember::default() }],
+        replaced: etcd.replace.clone(),
+        ..Record::default()
+    }
+}

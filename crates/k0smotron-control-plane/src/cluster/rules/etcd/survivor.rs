@@ -1,0 +1,105 @@
+//! From which member an etcd without a quorum can restart (H-124).
+
+use api::quorum::{MemberFinding, RecoveryOffer};
+use api::reasons::cluster::etcd_healthy;
+use cluster_api::conditions::find;
+use k0s::{digest, quorum};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use serde_json::json;
+
+use super::membership::Membership;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quorum::Answer;
+use crate::cluster::model::record::Record;
+use crate::cluster::rules::permits::Blocker;
+
+/// Whether fewer members are Ready than a quorum needs.
+pub fn lacks_quorum(seen: &Observed, record: &Record) -> bool {
+    let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
+    let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
+    voters.count() < quorum(record.members.len())
+}
+
+/// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so
+/// the condition must have reported the loss.
+pub fn is_looked_for(seen: &Observed) -> bool {
+    find(&seen.status.conditions, etcd_healthy::TYPE).is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
+        && !seen.stops_for_quorum()
+        && seen.etcd_record().is_some_and(|record| lacks_quorum(seen, &record))
+}
+
+/// The offer, once the members have been asked. `blocker` is what the table of permits has against a recovery.
+pub fn offer(seen: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {
+    let (answers, record) = (seen.recovery.quorum.answers.as_ref()?, etcd.record.as_ref()?);
+    // A learner is never used, because it may not have received the data yet.
+    let members: Vec<_> =
+        record.members.iter().map(|it| finding(seen, etcd, &it.name, answers.get(&it.name))).collect();
+    let usable: Vec<_> = members.iter().filter(|it| it.problem.is_none()).collect();
+    let answering = members.iter().filter(|it| it.revision.is_some()).count();
+    let survivor = if answers.values().any(|it| it.has_corruption_alarm) {
+        Err("etcd has the alarm CORRUPT, so the data of any member may be wrong; restore a Snapshot"
+            .to_owned())
+    } else if answers.values().any(|it| it.has_leader) {
+        Err("etcd has a leader, so it has a quorum; check why its pods are not Ready".to_owned())
+    } else if answering >= quorum(members.len()) {
+        Err(format!(
+            "{answering} members run, which is enough for a quorum; check the network between their pods"
+        ))
+    } else if etcd.is_kept {
+        Err("the pods of etcd are still those of the Go implementation; restore a Snapshot".to_owned())
+    } else if let Some(blocker) = blocker {
+        Err(explain(seen, blocker))
+    } else {
+        // Of equal members the first, because fewer pods start beside it.
+        usable.iter().rev().max_by_key(|it| it.revision).ok_or_else(|| {
+            "no member with data answers, so there is nothing to recover from; bring one back, or restore a Snapshot".to_owned()
+        })
+    };
+    let confirmation = survivor.as_ref().ok().map(|it| {
+        let claim = seen.etcd_claim(&it.name).map(|claim| &claim.uid);
+        digest(&json!([seen.origin.uid, record.cluster, claim, it.revision]))[..10].to_owned()
+    });
+    let (survivor, refusal) = (survivor.as_ref().ok().map(|it| it.name.clone()), survivor.err());
+    Some(RecoveryOffer { members, survivor, confirmation, refusal })
+}
+
+fn finding(seen: &Observed, etcd: &Membership, name: &str, answer: Option<&Answer>) -> MemberFinding {
+    let pod = seen.etcd_pods.iter().find(|pod| pod.name == name);
+    let problem = match answer {
+        Some(_) if etcd.has_durable_data(name) => None,
+        Some(_) => Some("its PVC has been deleted or replaced".to_owned()),
+        None if !etcd.has_durable_data(name) => Some("its volume is lost".to_owned()),
+        None => {
+            let cause = pod.map_or(Some("it has no pod"), |pod| pod.fact.cause());
+            let cause = cause.map(|it| format!(" ({it})")).unwrap_or_default();
+            Some(format!("it does not answer{cause}, and its volume may have newer data"))
+        }
+    };
+    MemberFinding {
+        name: name.to_owned(),
+        revision: answer.map(|it| it.revision),
+        ready_until: answer.and(pod).and_then(|pod| pod.fact.unready_since).map(Time),
+        problem,
+    }
+}
+
+/// The node of a pod that cannot be stopped, because that node is down.
+pub fn dead_node(seen: &Observed) -> Option<&str> {
+    let mut pods = seen.etcd_pods.iter().chain(&seen.pods);
+    pods.find(|pod| seen.placement.stranded_since(pod).is_some())?.fact.node.as_deref()
+}
+
+fn explain(seen: &Observed, blocker: Blocker) -> String {
+    match (blocker, dead_node(seen)) {
+        (Blocker::PodOnDeadNode, Some(node)) => {
+            format!("pods may still run on node {node}, which is down; bring it back, or power it off and delete the Node")
+        }
+        (Blocker::AnyPvcDeleted, _) => {
+            "deleted PVCs would end with their pods, which a recovery stops; do what the condition Resilient says".to_owned()
+        }
+        (Blocker::CertificatesUnusable, _) => {
+            "no pod could start again; do what the condition CertificatesAvailable says".to_owned()
+        }
+        _ => "a hibernation or a restore is stopping the cluster; end that first".to_owned(),
+    }
+}

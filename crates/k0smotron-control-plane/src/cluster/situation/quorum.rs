@@ -1,0 +1,28 @@
+//! What the recovery of a lost quorum means for the other rules.
+
+use api::quorum::RecoveryOffer;
+
+use super::Situation;
+use crate::cluster::rules::etcd::membership::MemberStep;
+use crate::cluster::rules::etcd::{regain, survivor};
+use crate::cluster::rules::permits::Disruption;
+
+impl Situation<'_> {
+    /// How an etcd without a quorum can restart, once its members have been asked.
+    pub(in crate::cluster) fn recovery_offer(&self) -> Option<RecoveryOffer> {
+        self.seen.recovery.quorum.answers.as_ref()?;
+        survivor::offer(self.seen, self.membership.as_ref()?, self.permit(Disruption::RecoverQuorum).err())
+    }
+
+    /// The recovery comes before a restore or a final Snapshot, which would start etcd on the volume that it works on.
+    pub(super) fn derive_quorum_recovery(&mut self) {
+        let Some(etcd) = &self.membership else { return };
+        if let Some(next) = regain::next(self.seen, etcd, self.recovery_offer().as_ref()) {
+            self.sooner(next.timer);
+            self.recovery = next;
+        }
+        if regain::holds_members(self.seen) {
+            self.member_step = MemberStep::Wait("the other volumes stay until the API is back".to_owned());
+        }
+    }
+}

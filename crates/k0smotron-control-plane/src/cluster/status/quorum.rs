@@ -1,0 +1,49 @@
+//! What the conditions say while a lost quorum is recovered.
+
+use api::reasons::cluster::{available, control_plane_functional as functional, etcd_healthy};
+use reconcile::Condition;
+
+use crate::cluster::model::facts::pod_problem;
+use crate::cluster::model::quorum::Stage;
+use crate::cluster::rules::mode;
+use crate::cluster::situation::Situation;
+
+/// Corrects the conditions that would report a hibernation or a lost quorum.
+pub(super) fn add(situation: &Situation<'_>, conditions: &mut [Condition]) {
+    let Some(message) = progress(situation) else { return };
+    for condition in conditions {
+        if condition.type_ == etcd_healthy::TYPE {
+            *condition = Condition::new(etcd_healthy::TYPE, false, etcd_healthy::RECOVERING, &message);
+        } else if condition.reason == functional::HIBERNATED && situation.seen.stops_for_quorum() {
+            functional::RESTORING.name.clone_into(&mut condition.reason);
+            if [available::TYPE, functional::TYPE].contains(&condition.type_) {
+                condition.message.clone_from(&message);
+            }
+        }
+    }
+}
+
+fn progress(Situation { seen, recovery: next, membership, .. }: &Situation<'_>) -> Option<String> {
+    let recovery = seen.quorum_recovery()?;
+    let survivor = &recovery.survivor;
+    let state = match recovery.stage {
+        Stage::Checking | Stage::Rewriting => next
+            .progress
+            .clone()
+            .map_or_else(|| "its database is being prepared".to_owned(), |(_, text)| text),
+        // Another operation has stopped the cluster since, or the survivor is lost too.
+        Stage::Starting if mode::is_down(seen) || !membership.as_ref()?.has_durable_data(survivor) => {
+            return None;
+        }
+        Stage::Starting if seen.ready() > 0 => {
+            "the API is back, and the other volumes are being deleted".to_owned()
+        }
+        Stage::Starting => {
+            let own = seen.etcd_pods.iter().find(|pod| pod.name == *survivor).map(std::slice::from_ref);
+            let problem = own.and_then(pod_problem).or_else(|| pod_problem(&seen.pods));
+            let problem = problem.map(|it| format!(" ({it})")).unwrap_or_default();
+            format!("waiting for the API{problem}; the other volumes stay until then")
+        }
+    };
+    Some(format!("etcd restarts from {survivor}: {state}"))
+}

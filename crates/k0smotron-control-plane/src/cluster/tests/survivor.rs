@@ -1,0 +1,216 @@
+//! The recovery of a lost quorum (H-124 to H-126). The simulation runs it to its end.
+
+use std::fs;
+use std::process::Command;
+
+use api::quorum::{RECOVER_ETCD, RecoveryOffer};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use super::settled::{ETCD, condition, settled};
+use super::world::{applied, effects, named, noon, reconciled, wanted};
+use crate::cluster::model::facts::PodFact;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::placement::Host;
+use crate::cluster::model::quorum::{Answer, QuorumRecovery, Stage};
+use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::objects::survivor;
+use crate::cluster::plan::plan;
+
+/// No pod is Ready, the status says so, and these members answer with these revisions.
+fn without_quorum(spec: &str, revisions: &[(usize, i64)]) -> Observed {
+    let mut seen = settled(spec);
+    for pod in &mut seen.etcd_pods {
+        (pod.fact.ready_since, pod.fact.unready_since) = (None, Some(seen.now));
+    }
+    seen.status.conditions.push(Condition {
+        type_: "EtcdHealthy".into(),
+        status: "False".into(),
+        reason: "QuorumLost".into(),
+        message: String::new(),
+        last_transition_time: seen.now.into(),
+        observed_generation: None,
+    });
+    let answer =
+        |&(ordinal, revision)| (format!("kmc-one-etcd-{ordinal}"), Answer { revision, ..Answer::default() });
+    seen.recovery.quorum.answers = Some(revisions.iter().map(answer).collect());
+    seen
+}
+
+fn offer(seen: &Observed) -> RecoveryOffer {
+    plan(seen).status.unwrap().etcd.unwrap().recovery.unwrap()
+}
+
+fn confirmed(mut seen: Observed) -> Observed {
+    let value = offer(&seen).confirmation.unwrap();
+    seen.origin.annotations.insert(RECOVER_ETCD.into(), value);
+    seen
+}
+
+fn stage(seen: &Observed) -> Option<Stage> {
+    seen.quorum_recovery().map(|it| it.stage)
+}
+
+/// A recovery from the last member has begun, all pods have ended, and the pod with the check has this state.
+fn checking(pod: PodFact) -> Observed {
+    let mut seen = reconciled(confirmed(without_quorum(ETCD, &[(2, 70)])));
+    seen.recovery.quorum.answers = None;
+    seen = reconciled(seen);
+    seen.pods.clear();
+    seen = reconciled(seen);
+    seen.etcd_pods.clear();
+    seen.recovery.quorum.pods.push(named(&seen, "kmc-one-etcd-recovery-check", pod));
+    seen
+}
+
+#[test]
+fn h124_the_most_advanced_member_with_a_volume_is_offered_and_nothing_begins_unasked() {
+    let mut seen = without_quorum(ETCD, &[(1, 90), (2, 70), (3, 80)]);
+    let record = Record { phase: Phase::Running, ..Record::of_new_cluster("kmc-one-etcd", 7) };
+    seen.config_maps.iter_mut().find_map(|it| it.fact.members.as_mut()).unwrap().clone_from(&record.text());
+    let found = offer(&seen);
+    assert_eq!(found.survivor.as_deref(), Some("kmc-one-etcd-1"));
+    seen.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 91;
+    seen.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-3").unwrap().revision = 99;
+    assert_eq!(offer(&seen).survivor.as_deref(), Some("kmc-one-etcd-2"), "the fourth has no PVC");
+    let problem = |ordinal: usize| found.members[ordinal].problem.clone().unwrap_or_default();
+    assert!(problem(0).contains("may have newer data") && problem(4) == "its volume is lost", "{found:?}");
+    let next = plan(&seen);
+    assert!(condition(&next, "EtcdHealthy").message.ends_with("kubectl k0smotron recover one -n ns"));
+    assert!(!next.disruptive && stage(&reconciled(seen)).is_none());
+}
+
+#[test]
+fn h124_a_confirmation_fits_only_the_data_that_was_shown() {
+    let mut seen = confirmed(without_quorum(ETCD, &[(2, 70)]));
+    assert!(plan(&seen).disruptive);
+    assert_eq!(stage(&reconciled(seen.clone())), Some(Stage::Checking));
+    seen.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 71;
+    assert_eq!(stage(&reconciled(seen)), None);
+}
+
+#[test]
+fn h124_each_refusal_has_its_remedy_and_ends_a_confirmation() {
+    fn answer(seen: &mut Observed) -> &mut Answer {
+        seen.recovery.quorum.answers.as_mut().unwrap().entry("kmc-one-etcd-2".into()).or_default()
+    }
+    type Change = fn(&mut Observed);
+    let cases: [(Change, &str); 7] = [
+        (|seen| seen.recovery.quorum.answers = Some([].into()), "nothing to recover from"),
+        (|seen| answer(seen).has_leader = true, "it has a quorum"),
+        (|seen| answer(seen).has_corruption_alarm = true, "CORRUPT"),
+        (|seen| seen.recovery = without_quorum(ETCD, &[(1, 1), (2, 70)]).recovery, "check the network"),
+        (|seen| seen.claims[0].deleting = true, "deleted PVCs would end"),
+        (|seen| seen.spec.hibernate = Some(true), "end that first"),
+        (
+            |seen| {
+                seen.etcd_pods[0].fact.node = Some("a".into());
+                seen.placement
+                    .hosts
+                    .insert("a".into(), Host { down_since: Some(seen.now), ..Host::default() });
+            },
+            "node a, which is down",
+        ),
+    ];
+    for (change, expected) in cases {
+        let mut seen = confirmed(without_quorum(ETCD, &[(2, 70)]));
+        change(&mut seen);
+        let found = offer(&seen);
+        assert!(found.refusal.as_ref().is_some_and(|it| it.contains(expected)), "{expected}: {found:?}");
+        assert_eq!((found.confirmation, stage(&reconciled(seen))), (None, None), "{expected}");
+    }
+}
+
+#[test]
+fn h126_a_quorum_that_returns_in_time_cancels_the_recovery() {
+    let mut seen = reconciled(confirmed(without_quorum(ETCD, &[(2, 70)])));
+    seen.etcd_pods = settled(ETCD).etcd_pods;
+    assert_eq!(stage(&reconciled(seen)), None);
+}
+
+#[test]
+fn h126_a_check_that_fails_names_its_cause_and_can_be_cancelled() {
+    let mut seen = checking(PodFact { problem: Some("no space left".into()), ..PodFact::default() });
+    let next = plan(&seen);
+    for (type_, reason) in [("EtcdHealthy", "Recovering"), ("Available", "Restoring")] {
+        let found = condition(&next, type_);
+        assert!(
+            found.reason == reason && found.message.contains("no space left; no data has changed"),
+            "{found:?}"
+        );
+    }
+    seen.origin.annotations.remove(RECOVER_ETCD);
+    let mut seen = reconciled(seen);
+    assert_eq!(effects(&plan(&seen))[1..], ["delete Pod kmc-one-etcd-recovery-check"]);
+    seen.recovery.quorum.pods.clear();
+    assert_eq!((seen.etcd_record(), stage(&seen)), (settled(ETCD).etcd_record(), None));
+    assert_eq!(applied(&seen, ("StatefulSet", "kmc-one-etcd"))["spec"]["replicas"], 3);
+}
+
+#[test]
+fn h126_after_the_check_there_is_no_way_back() {
+    let mut seen = reconciled(checking(PodFact { ready_since: Some(noon()), ..PodFact::default() }));
+    seen.origin.annotations.remove(RECOVER_ETCD);
+    seen.recovery.quorum.pods.clear();
+    assert!(effects(&plan(&seen))[1].contains("kmc-one-etcd-recovery-rewrite"));
+    assert_eq!(stage(&reconciled(seen)), Some(Stage::Rewriting));
+}
+
+#[test]
+fn the_manager_reaches_the_peer_port_only_while_the_quorum_is_lost() {
+    let spec = format!("{ETCD}\nnetworkPolicies: {{enabled: true}}");
+    let admits = |mut seen: Observed| {
+        seen.operator.namespace = Some("managers".into());
+        applied(&seen, ("NetworkPolicy", "kmc-one-etcd"))["spec"]["ingress"][1]
+            .to_string()
+            .contains("managers")
+    };
+    assert_eq!([settled(&spec), without_quorum(&spec, &[])].map(admits), [false, true]);
+}
+
+/// Each command of the script in turn ends it, as a killed container would. The substitute for etcdutl appends a line.
+#[test]
+fn h126_the_script_changes_the_database_exactly_once_wherever_it_is_killed() {
+    const TOOLS: &str = r#"step() { left=$((left - 1)); [ "$left" != 0 ] || kill -9 $$; "$@"; }
+rm() { step command rm "$@"; }; mv() { step command mv "$@"; }; touch() { step command touch "$@"; }; sync() { step true; }
+etcdutl() { [ "$2" = status ] || { mkdir -p recovery/member/snap; step true; { cat "$3"; echo new; } > "recovery/$3"; }; }
+"#;
+    let seen = settled(ETCD);
+    let run = |folder: &str, stage, killed_at: u32| {
+        let text = String::new;
+        let recovery =
+            QuorumRecovery { stage, survivor: text(), claim: text(), confirmation: "c".into(), bump: 1 };
+        let pod = survivor::pod(&wanted(&seen), "pod", &seen.etcd.as_ref().unwrap().fact, &recovery);
+        let mut words: Vec<String> =
+            serde_json::from_value(pod.data["spec"]["containers"][0]["command"].clone()).unwrap();
+        let script = words[2].replace("/var/lib/k0s/etcd", folder).replace("/run/recovery", folder);
+        words[2] = format!("left={killed_at}\n{TOOLS}{}", script.replace("sleep 1", "false"));
+        Command::new(&words[0]).args(&words[1..]).status().unwrap().success()
+    };
+    for killed_at in 1..12 {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, database) = (folder.path().to_str().unwrap(), folder.path().join("member/snap/db"));
+        fs::create_dir_all(database.parent().unwrap()).unwrap();
+        fs::write(&database, "old\n").unwrap();
+        for (stage, expected) in [(Stage::Checking, "old\n"), (Stage::Rewriting, "old\nnew\n")] {
+            assert!(!run(path, stage, killed_at) || killed_at > 4);
+            assert!(run(path, stage, 0) && run(path, stage, 0));
+            assert_eq!(fs::read_to_string(&database).unwrap(), expected, "{stage:?}, {killed_at}");
+            assert!(!folder.path().join("recovery").exists());
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(124), ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_revision_is_read_from_a_status_and_from_a_hash(revision in 0..i64::MAX, leader: u64, other in ".*") {
+        let status = json!({"header": {"revision": revision.to_string()}, "leader": leader.to_string()});
+        let expected = Answer { revision, ..Answer::default() };
+        prop_assert_eq!(Answer::read(&status).unwrap(), Answer { has_leader: leader != 0, ..expected });
+        prop_assert_eq!(Answer::read(&json!({"header": {"revision": revision}})).unwrap(), expected);
+        prop_assert!(Answer::read(&Value::from(other)).is_err());
+    }
+}
