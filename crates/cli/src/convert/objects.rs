@@ -1,5 +1,7 @@
 //! Converts objects and lists of them.
 
+use std::sync::OnceLock;
+
 use anyhow::{Result, ensure};
 use api::kinds::{KINDS, Kind, Version};
 use serde_json::Value;
@@ -45,7 +47,7 @@ fn former_kind(object: &Value, name: &str) -> Option<&'static Kind> {
 fn single(object: &mut Value, kind: &'static Kind, lenient: bool) -> Result<()> {
     object.as_object_mut().and_then(|fields| fields.remove("status"));
     let mut unknown = Vec::new();
-    unknown_fields(object, &api::crd::schema(kind, Version::V1Beta1), "", &mut unknown);
+    unknown_fields(object, former_schema(kind), "", &mut unknown);
     ensure!(
         lenient || unknown.is_empty(),
         "{} {} has no field {} in v1beta1; correct that, or use --lenient",
@@ -67,6 +69,13 @@ fn single(object: &mut Value, kind: &'static Kind, lenient: bool) -> Result<()> 
     converted["metadata"] = metadata;
     *object = converted;
     Ok(())
+}
+
+/// Making a schema takes far longer than converting an object.
+fn former_schema(kind: &Kind) -> &'static Value {
+    static SCHEMAS: [OnceLock<Value>; KINDS.len()] = [const { OnceLock::new() }; KINDS.len()];
+    let place = KINDS.iter().take_while(|it| it.kind != kind.kind).count();
+    SCHEMAS[place].get_or_init(|| api::crd::schema(kind, Version::V1Beta1))
 }
 
 fn unknown_fields(value: &Value, schema: &Value, path: &str, found: &mut Vec<String>) {
