@@ -95,10 +95,7 @@ fn only_etcd_and_sqlite_that_a_job_can_read_are_backed_up() {
             json!({"storage": {"type": "kine", "kine": {"dataSourceSecretName": "d"}}}),
             "Snapshots cover neither",
         ),
-        (
-            json!({"remoteHostCluster": {"kubeconfigRef": {"name": "a", "namespace": "b"}}}),
-            "Snapshots do not cover a",
-        ),
+        (json!({"remoteHostCluster": {"kubeconfigRef": {"name": "a", "namespace": "b"}}}), "etcd"),
     ] {
         let found = text(from_value::<HostedControlPlaneSpec>(spec).unwrap().backup_source());
         assert!(found.starts_with(expected), "{found}");

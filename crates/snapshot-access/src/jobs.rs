@@ -1,4 +1,4 @@
-//! Jobs in the management cluster: their image, start, outcome and removal.
+//! Jobs in the management cluster or a hosting cluster: their image, start, outcome and removal.
 
 use std::time::Duration;
 
@@ -6,6 +6,7 @@ use anyhow::Context as _;
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Pod, PodSpec, Secret};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{ApiResource, ListParams};
 use kube::{Api, Client, ResourceExt as _};
 use reconcile::{Cache, Context, Entry, Key, ObjectId, Primary, Reconcile, Triggers, read_secret};
@@ -14,7 +15,7 @@ use snapshot_jobs::{JobFacts, LABEL, Objects, Outcome, Placement, PodFacts, outc
 use crate::Snapshots;
 
 /// How long a reconcile waits for the first list of Jobs, which its controller has not waited for.
-const FIRST_LIST: Duration = Duration::from_secs(10);
+pub(crate) const FIRST_LIST: Duration = Duration::from_secs(10);
 
 /// A Job that exists.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,14 +35,41 @@ pub(crate) fn watch(context: &Context) -> (Cache<JobFacts>, Cache<PodFacts>) {
     )
 }
 
+fn controllers(job: &Entry<JobFacts>) -> impl Iterator<Item = &OwnerReference> {
+    job.owners().iter().filter(|owner| owner.controller == Some(true))
+}
+
 impl Snapshots {
     /// Adds that a change of a Job or its pod triggers the owner of the Job.
     pub fn trigger_owners<K: Primary>(&self, triggers: Triggers) -> Triggers {
+        self.trigger_by_pods(triggers.owned(&self.jobs), |job| {
+            job.controller(&K::group(&()), &K::kind(&())).map(str::to_owned)
+        })
+    }
+
+    /// The same for Jobs whose owner only stands for an object. `name` returns the name of that object.
+    pub fn trigger_by_owner(
+        &self,
+        triggers: Triggers,
+        name: fn(&OwnerReference) -> Option<String>,
+    ) -> Triggers {
+        let of_job = move |job: &Entry<JobFacts>| controllers(job).find_map(name);
+        let triggers = triggers.by(&self.jobs, move |change| {
+            Vec::from_iter(change.entry().and_then(of_job).map(|name| Key::new(&*change.key.namespace, name)))
+        });
+        self.trigger_by_pods(triggers, of_job)
+    }
+
+    fn trigger_by_pods(
+        &self,
+        triggers: Triggers,
+        owner: impl Fn(&Entry<JobFacts>) -> Option<String> + Send + Sync + 'static,
+    ) -> Triggers {
         let jobs = self.jobs.clone();
-        triggers.owned(&self.jobs).by(&self.pods, move |change| {
+        triggers.by(&self.pods, move |change| {
             let key = |name: &str| Key::new(&*change.key.namespace, name);
             let job = change.entry().and_then(|pod| jobs.get(&key(pod.controller("batch", "Job")?)));
-            job.iter().filter_map(|job| job.controller(&K::group(&()), &K::kind(&())).map(key)).collect()
+            job.iter().filter_map(|job| Some(key(&owner(job)?))).collect()
         })
     }
 
@@ -58,9 +86,9 @@ impl Snapshots {
         }))
     }
 
-    /// The names of the cached Jobs of an owner.
+    /// The names of the cached Jobs that an owner controls.
     pub fn job_names(&self, namespace: &str, owner_uid: &str) -> Vec<String> {
-        let owners = |job: &Entry<JobFacts>| job.owners().iter().map(|owner| owner.uid.clone()).collect();
+        let owners = |job: &Entry<JobFacts>| controllers(job).map(|owner| owner.uid.clone()).collect();
         self.jobs.find_in(namespace, owners, &[owner_uid]).iter().map(|job| job.name().to_owned()).collect()
     }
 
@@ -112,10 +140,16 @@ pub async fn remove_job<K>(
     name: &str,
     uid: &str,
 ) -> anyhow::Result<bool> {
+    remove_task(client, reconcile, name).await?;
+    reconcile.delete(&ObjectId::of::<Job>(&reconcile.key.namespace, name), uid).await
+}
+
+/// Deletes the Secret of a Job, and no other Secret of that name.
+pub async fn remove_task<K>(client: &Client, reconcile: &Reconcile<K>, name: &str) -> anyhow::Result<()> {
     let namespace = &reconcile.key.namespace;
     let secret = read_secret(client, namespace, name).await?;
     if let Some(uid) = secret.filter(|it| it.labels().contains_key(LABEL)).and_then(|it| it.metadata.uid) {
         reconcile.delete(&ObjectId::of::<Secret>(namespace, name), &uid).await?;
     }
-    reconcile.delete(&ObjectId::of::<Job>(namespace, name), uid).await
+    Ok(())
 }

@@ -1,12 +1,14 @@
 //! What the controllers that take and restore snapshots share: watches of Snapshots and Jobs, the Secrets of a store,
-//! and the condition `BackupReady`.
+//! the condition `BackupReady`, and what waits for a Snapshot.
 //!
 //! Promises: no cache keeps `sealedKeys`. Secrets are read only in the namespace of the Snapshot (S-6). A missing CRD or
 //! permission keeps no controller from starting.
 //!
-//! Does not know when a snapshot is taken or restored, and never connects to a store.
+//! Does not know schedules or the steps of a restore, and never connects to a store.
 
+pub mod before;
 mod control_plane;
+mod hosting;
 mod jobs;
 mod readiness;
 mod sealing;
@@ -25,7 +27,7 @@ use serde_json::json;
 use snapshot_jobs::{JobFacts, PodFacts};
 
 pub use control_plane::{ControlPlane, backup_ready};
-pub use jobs::{JobState, remove_job, start_job};
+pub use jobs::{JobState, remove_job, remove_task, start_job};
 pub use readiness::TAKEN_WITH;
 pub use sealing::{seal, unseal};
 pub use secrets::{Opened, storage};
@@ -36,6 +38,8 @@ use verdicts::Verdicts;
 pub struct Snapshots {
     context: Context,
     kind: Arc<OptionalKind<Snapshot>>,
+    /// The cluster in which the Jobs run.
+    of_jobs: Context,
     jobs: Cache<JobFacts>,
     pods: Cache<PodFacts>,
     own_image: Arc<OnceLock<String>>,
@@ -50,6 +54,7 @@ impl Snapshots {
         let (jobs, pods) = jobs::watch(&context);
         Self {
             verdicts: Verdicts::new(&context),
+            of_jobs: context.clone(),
             context,
             kind: Arc::new(kind),
             jobs,

@@ -15,6 +15,20 @@ const TIME_TO_START: SignedDuration = SignedDuration::from_mins(10);
 /// The watch of pods may lag behind that of Jobs.
 const TIME_TO_REPORT: SignedDuration = SignedDuration::from_secs(30);
 
+/// The reasons of a container that waits because a pull has failed.
+const PULL_FAILED: [&str; 3] = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName"];
+/// What containerd and CRI-O say if another pull would fail too. A timeout or a rate limit may pass.
+const LASTING: [&str; 8] = [
+    "invalidimagename",
+    "\"localhost/",
+    "not found",
+    "manifest unknown",
+    "denied",
+    "unauthorized",
+    "authorization failed",
+    "no such host",
+];
+
 /// The state of a Job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
@@ -71,6 +85,8 @@ pub struct PodFacts {
     pub job_uid: String,
     started: bool,
     obstacle: Option<String>,
+    /// Why an image cannot be pulled, with the remedy, and whether that will last.
+    failed_pull: Option<(String, bool)>,
     result: Option<Result<Report, Failure>>,
 }
 
@@ -85,6 +101,7 @@ impl PodFacts {
                 .and_then(|status| state(status, CONTAINER))
                 .is_some_and(|it| it.running.is_some()),
             obstacle: status.and_then(obstacle),
+            failed_pull: status.and_then(failed_pull),
             result: status.and_then(|status| result(&job, status)),
             job,
             job_uid,
@@ -110,6 +127,20 @@ fn obstacle(status: &PodStatus) -> Option<String> {
     let waiting =
         [TOOLS_CONTAINER, CONTAINER].iter().find_map(|name| state(status, name)?.waiting.as_ref())?;
     waiting.message.as_ref().map(|message| explanation(waiting.reason.as_ref(), Some(message)))
+}
+
+fn failed_pull(status: &PodStatus) -> Option<(String, bool)> {
+    let remedies = [
+        (TOOLS_CONTAINER, "name a copy in spec.storage.etcd.image, or for machines in --image-registry"),
+        (CONTAINER, "start the manager with --snapshot-image set to a copy that this node can pull"),
+    ];
+    remedies.into_iter().find_map(|(container, remedy)| {
+        let waiting = state(status, container)?.waiting.as_ref()?;
+        let reason = waiting.reason.as_deref().filter(|it| PULL_FAILED.contains(it))?;
+        let why = format!("{reason}: {}", waiting.message.as_deref().unwrap_or_default().trim());
+        let lasts = LASTING.iter().any(|words| why.to_lowercase().contains(words));
+        Some((format!("({why:.250}); {remedy}, or add --snapshot-pull-secrets"), lasts))
+    })
 }
 
 /// The container counts rather than the pod, which an injected sidecar may keep running.
@@ -165,6 +196,12 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
         (None, None) if !job.had_pod => {
             (job.created, TIME_TO_CREATE, Cause::PodRefused, format!("Job {name} has no pod"))
         }
+        (None, Some(PodFacts { failed_pull: Some((why, lasts)), .. })) => (
+            job.created.min(now),
+            if *lasts { SignedDuration::ZERO } else { TIME_TO_START },
+            Cause::CannotStart,
+            format!("the pod of Job {name} cannot pull its image {why}"),
+        ),
         (None, Some(pod)) if !pod.started => {
             let why = pod.obstacle.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
             (

@@ -18,6 +18,7 @@ use crate::cluster::WorkloadCluster;
 use crate::connect;
 use crate::controllers::{self, Seen};
 use crate::follow::Watches;
+use crate::hosting_places::HostingPlaces;
 use crate::nodes::Nodes;
 use crate::reach::Reach;
 use crate::secrets::{SecretFact, digest, secrets};
@@ -43,6 +44,7 @@ struct Inner {
     open: Mutex<Open>,
     nodes: Watches<Nodes>,
     controllers: Watches<Seen>,
+    hosting_places: HostingPlaces,
 }
 
 #[derive(Default)]
@@ -80,7 +82,13 @@ impl WorkloadClusters {
             open: Mutex::default(),
             nodes: Watches::default(),
             controllers: Watches::default(),
+            hosting_places: HostingPlaces::default(),
         }))
+    }
+
+    /// The hosting clusters of their control planes.
+    pub fn hosting_places(&self) -> &HostingPlaces {
+        &self.0.hosting_places
     }
 
     /// The workload cluster of a Cluster, by its Secret `<cluster>-kubeconfig`. `hosted`: its control plane runs in

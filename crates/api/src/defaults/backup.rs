@@ -39,10 +39,6 @@ impl HostedControlPlaneSpec {
             (Backend::Nats, _) => {
                 "Snapshots do not cover NATS; back up its volumes during a hibernation, and remove spec.backup"
             }
-            _ if self.hosting_kubeconfig().is_some() => {
-                "Snapshots do not cover a control plane with spec.remoteHostCluster; back up its volumes and Secrets in \
-                 the hosting cluster, and remove spec.backup"
-            }
             (Backend::Members, _) => return Ok(Database::Etcd),
             (Backend::Sqlite, PersistenceType::Claim | PersistenceType::HostPath(_)) => {
                 return Ok(Database::Sqlite);

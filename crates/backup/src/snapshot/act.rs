@@ -10,7 +10,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Resource as _, ResourceExt as _};
 use pki::Keyring;
-use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value};
+use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value, without_permit};
 use serde_json::{Value, json};
 use snapshot_access::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
@@ -21,7 +21,7 @@ use super::decide::{Action, FOR_SPEC};
 use super::observe::{self, Observed};
 use super::record::{self, Record, Stage};
 use super::source::{self, Found};
-use super::{Refusal, Taker, keyring, node_job, remote_etcd};
+use super::{Refusal, Taker, hosting, keyring, node_job, remote_etcd};
 use crate::retention;
 
 /// Messages quote what stores and pods say, and stay in an annotation.
@@ -42,17 +42,27 @@ pub(super) async fn act(
     action: &Action,
 ) -> anyhow::Result<bool> {
     let actor = Actor { taker, reconcile, seen, namespace: &reconcile.key.namespace };
-    let result = Box::pin(actor.act(action)).await;
-    match result.as_ref().err().and_then(refusal_in).filter(|_| seen.snapshot.is_pending()) {
+    let (work, is_elsewhere) = (Box::pin(actor.act(action)), seen.hosting.is_some());
+    let result = if is_elsewhere { without_permit(work).await } else { work.await };
+    match result
+        .as_ref()
+        .err()
+        .and_then(|error| refusal_in(error, is_elsewhere))
+        .filter(|_| seen.snapshot.is_pending())
+    {
         Some(refusal) => actor.fail(&refusal).await,
         None => result,
     }
 }
 
-fn refusal_in(error: &anyhow::Error) -> Option<Refusal> {
+fn refusal_in(error: &anyhow::Error, is_elsewhere: bool) -> Option<Refusal> {
     match error.chain().find_map(|cause| cause.downcast_ref()) {
         Some(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 422) => {
-            let remedy = "check the quotas and policies of the namespace, and the roles of the manager";
+            let remedy = if is_elsewhere {
+                "check the quotas and policies of the namespace in the hosting cluster, and the roles of its kubeconfig"
+            } else {
+                "check the quotas and policies of the namespace, and the roles of the manager"
+            };
             Some(Refusal(JOB_FAILED, format!("{error}: {}; {remedy}", status.message)))
         }
         _ => error.downcast_ref().cloned(),
@@ -88,7 +98,9 @@ impl Actor<'_> {
             Action::Fail(refusal) => self.fail(refusal).await,
             Action::RemoveJob(stage) => {
                 let job = seen.job(*stage).context("there is no Job")?;
-                remove_job(taker.context.client(), reconcile, &stage.job(&seen.snapshot), &job.uid).await
+                let place = seen.place(taker)?;
+                remove_job(place.client(), &reconcile.in_cluster(place), &stage.job(&seen.snapshot), &job.uid)
+                    .await
             }
             Action::RemoveRecord => {
                 self.leave_node().await?;
@@ -106,7 +118,7 @@ impl Actor<'_> {
         }
         let mut cluster = BTreeMap::new();
         for (purpose, name) in &self.database()?.keys {
-            let secret = read_secret(self.taker.context.client(), self.namespace, name).await?;
+            let secret = read_secret(self.seen.place(self.taker)?.client(), self.namespace, name).await?;
             let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
             let mut text = |key: &str| String::from_utf8(data.remove(key)?.0).ok();
             let (public, private) = text("tls.crt").zip(text("tls.key")).ok_or_else(|| {
@@ -196,7 +208,9 @@ impl Actor<'_> {
     ) -> anyhow::Result<Objects> {
         let (snapshot, backups) = (&self.seen.snapshot, &self.taker.backups);
         let set = match &self.seen.subject {
-            Some(subject) => observe::stateful_set(self.taker, subject, stored.storage).await?,
+            Some(subject) => {
+                observe::stateful_set(self.seen.place(self.taker)?, subject, stored.storage).await?
+            }
             None => None,
         };
         let pod = set.as_ref().and_then(source::template);
@@ -220,6 +234,8 @@ impl Actor<'_> {
     async fn launch(&self, stage: Stage, objects: Objects) -> anyhow::Result<bool> {
         if stage == Stage::TakeOnNode {
             node_job::start(&self.taker.backups.options.workloads, self.reconcile, objects).await
+        } else if let Some(place) = self.seen.hosting_place() {
+            hosting::start(place, self.reconcile, objects).await
         } else {
             start_job(self.reconcile, objects).await
         }
@@ -258,8 +274,12 @@ impl Actor<'_> {
     }
 
     async fn keyring(&self) -> anyhow::Result<Option<Keyring>> {
-        encryption::read(self.taker.context.client(), self.namespace, &self.seen.snapshot.spec.cluster_name)
-            .await
+        encryption::read(
+            self.seen.place(self.taker)?.client(),
+            self.namespace,
+            &self.seen.snapshot.spec.cluster_name,
+        )
+        .await
     }
 
     fn record(&self) -> anyhow::Result<&(Record, String)> {

@@ -6,7 +6,7 @@
 //!
 //! 2. A Job that is due and exists is waited for. Its failure is that of the Snapshot, and its success leads to the next
 //!    stage: upload, read back, store the manifest. Only then is `spec.stored` written (S-1). If the store refuses
-//!    an upload, the Job is repeated once without its condition (S-7).
+//!    an upload, the Job is repeated once without its condition (S-7). A hosting cluster that does not answer is waited for.
 //! 3. The upload needs a cluster with a valid `spec.backup`, a slot, and a database that runs. What may come by itself
 //!    is waited for, but not for ever. The record is written before the Job starts.
 //!
@@ -17,7 +17,7 @@
 //!    Snapshot is needed again. After a failure it is repeated when a newer Snapshot is Ready.
 
 use api::reasons::snapshot::ready::{CLUSTER_NOT_FOUND, DATABASE_UNAVAILABLE, JOB_FAILED, NOT_CONFIGURED};
-use api::snapshot::{Database, FINAL, FORMAT, Stored};
+use api::snapshot::{BEFORE_DELETION, Database, FINAL, FORMAT, Stored};
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -38,8 +38,8 @@ use crate::subject::State;
 pub const FOR_SPEC: SignedDuration = SignedDuration::from_secs(15);
 /// Long enough for a cluster to start.
 const FOR_DATABASE: SignedDuration = SignedDuration::from_mins(10);
-/// Longer than a Job may run. That in a workload cluster is not ours alone, and could be kept from ending.
-const FOR_NODE_JOB: SignedDuration = SignedDuration::from_mins(70);
+/// Longer than a Job may run. One in another cluster is not ours alone, and could be kept from ending or from being seen.
+const FOR_DISTANT_JOB: SignedDuration = SignedDuration::from_mins(70);
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
@@ -90,13 +90,18 @@ pub fn decide(seen: &Observed) -> Step {
         }
     };
     let began = record.draft.taken_at.as_ref().map_or(seen.now, |time| time.0);
+    match seen.hosting_obstacle() {
+        Some(Obstacle::NotYet(why)) => return unavailable(seen, began + FOR_DISTANT_JOB, why),
+        Some(Obstacle::Never(refusal)) => return fail(refusal.clone()),
+        None => {}
+    }
     let outcome = match &seen.node_job {
-        Some(Reach::Yes(Outcome::Running { .. })) if seen.now >= began + FOR_NODE_JOB => {
+        Some(Reach::Yes(Outcome::Running { .. })) if seen.now >= began + FOR_DISTANT_JOB => {
             let why = "The Job in the workload cluster has not ended; check the controllers of that cluster";
             return fail(Refusal(JOB_FAILED, why.to_owned()));
         }
         Some(Reach::Yes(outcome)) => Some(outcome),
-        Some(Reach::No(why)) => return unavailable(seen, began, why),
+        Some(Reach::No(why)) => return unavailable(seen, began + FOR_DATABASE, why),
         None => seen.job(record.stage).map(|job| &job.outcome),
     };
     match outcome {
@@ -169,16 +174,19 @@ fn upload(seen: &Observed) -> Step {
         }
     };
     match subject.state {
-        _ if snapshot.trigger() == Some(FINAL) => {}
+        _ if matches!(snapshot.trigger(), Some(FINAL | BEFORE_DELETION)) => {}
         State::Hibernated => {
             return refuse(DATABASE_UNAVAILABLE, format!("Cluster {cluster} is hibernated; wake it first"));
         }
-        State::Restoring => return unavailable(seen, requested, "the cluster is being restored"),
+        State::Restoring => {
+            return unavailable(seen, requested + FOR_DATABASE, "the cluster is being restored");
+        }
         State::Serving | State::Other => {}
     }
-    let found = match (&seen.database, &seen.record) {
+    let database = seen.hosting_obstacle().map(Err).or(seen.database.as_ref().map(Result::as_ref));
+    let found = match (database, &seen.record) {
         (None, _) => return Step::Queue(storage),
-        (Some(Err(Obstacle::NotYet(why))), _) => return unavailable(seen, requested, why),
+        (Some(Err(Obstacle::NotYet(why))), _) => return unavailable(seen, requested + FOR_DATABASE, why),
         (Some(Err(Obstacle::Never(refusal))), _) => return fail(refusal.clone()),
         (Some(Ok(found)), Some((record, _))) if found.data_id != record.draft.data_id => {
             let why = format!("Cluster {cluster} has been replaced; create a new Snapshot");
@@ -219,10 +227,10 @@ fn first_stage(source: &Source) -> Stage {
     }
 }
 
-fn unavailable(seen: &Observed, since: Timestamp, why: &str) -> Step {
+fn unavailable(seen: &Observed, deadline: Timestamp, why: &str) -> Step {
     let cluster = &seen.snapshot.spec.cluster_name;
     let why = format!("Cannot read the database: {why}; see kubectl k0smotron describe {cluster}");
-    if seen.now < since + FOR_DATABASE { Step::Wait(why) } else { fail(Refusal(DATABASE_UNAVAILABLE, why)) }
+    if seen.now < deadline { Step::Wait(why) } else { fail(Refusal(DATABASE_UNAVAILABLE, why)) }
 }
 
 fn fail(refusal: Refusal) -> Step {
@@ -244,7 +252,11 @@ fn finished(seen: &Observed) -> Step {
         None if subject.is_some_and(|it| retention::must_be_marked(it, &seen.snapshot)) => {
             Step::Act(Action::Keep)
         }
-        None if has_expired => Step::Act(Action::StartJob(Stage::DeleteFiles)),
+        None if has_expired => match seen.hosting_obstacle() {
+            Some(Obstacle::NotYet(why)) => Step::Wait((*why).to_owned()),
+            Some(Obstacle::Never(Refusal(_, why))) => Step::NotDeleted(why.clone()),
+            None => Step::Act(Action::StartJob(Stage::DeleteFiles)),
+        },
         None if subject.is_some_and(|subject| retention::is_old_failure(subject, all, &name)) => Step::Delete,
         None => Step::Settled,
         Some((Outcome::Done(_), _)) => Step::Delete,

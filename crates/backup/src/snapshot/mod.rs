@@ -2,6 +2,7 @@
 
 mod act;
 pub mod decide;
+mod hosting;
 pub mod keyring;
 mod node_job;
 pub mod observe;

@@ -14,16 +14,16 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::ListParams;
 use kube::core::NamespaceResourceScope;
 use kube::{Api, Resource};
-use reconcile::Reconcile;
+use reconcile::{Context, Reconcile, without_permit};
 use serde::de::DeserializeOwned;
 use snapshot_access::{ControlPlane, JobState};
 use snapshot_jobs::Outcome;
-use workload::Reach;
+use workload::{HostingPlace, Reach};
 
 use super::decide::{Step, decide};
 use super::record::{self, Record, Stage};
 use super::source::{self, Found, Hosted, Obstacle};
-use super::{Taker, node_job};
+use super::{Taker, hosting, node_job};
 use crate::indexes;
 use crate::subject::{State, Subject};
 
@@ -44,12 +44,31 @@ pub struct Observed {
     pub siblings: Vec<Snapshot>,
     /// The record, and the uid of its Secret.
     pub record: Option<(Record, String)>,
-    /// Its Jobs in the management cluster.
+    /// The hosting cluster or why it cannot be used, if the control plane runs in one.
+    pub hosting: Option<Result<HostingPlace, Obstacle>>,
+    /// Its Jobs in the management cluster, or in the hosting cluster.
     pub jobs: Vec<(Stage, JobState)>,
     /// Its Job in the workload cluster; `None` if there is none.
     pub node_job: Option<Reach<Outcome>>,
     /// The database is looked for only when the Snapshot has a slot and no Job.
     pub database: Option<Result<Found, Obstacle>>,
+}
+
+impl Observed {
+    pub fn hosting_place(&self) -> Option<&HostingPlace> {
+        self.hosting.as_ref()?.as_ref().ok()
+    }
+
+    pub fn hosting_obstacle(&self) -> Option<&Obstacle> {
+        self.hosting.as_ref()?.as_ref().err()
+    }
+
+    /// The cluster with the pods, the keys and the Jobs of its control plane.
+    pub(super) fn place<'a>(&'a self, taker: &'a Taker) -> anyhow::Result<&'a Context> {
+        // Objects of the same name in the management cluster are those of somebody else.
+        anyhow::ensure!(self.hosting_obstacle().is_none(), "the hosting cluster cannot be used");
+        Ok(self.hosting_place().map_or(&taker.context, |it| &it.context))
+    }
 }
 
 pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> anyhow::Result<Observed> {
@@ -87,9 +106,19 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
     {
         subject.restored_to = reconcile.get_here(&taker.all, name).await?.map(|it| it.fact.time());
     }
+    if let Some(cluster) = hosted {
+        seen.hosting = hosting::find(backups, cluster).await;
+    }
+    if seen.hosting_obstacle().is_some() {
+        // An outage there must not keep the Snapshots of other clusters waiting.
+        taker.slots.release(&reconcile.key);
+        return Ok(seen);
+    }
+    let elsewhere = seen.hosting_place().map(|it| backups.snapshots.in_hosting_cluster(&it.context));
     for stage in Stage::HERE {
-        seen.jobs
-            .extend(backups.snapshots.job(reconcile, &stage.job(snapshot)).await?.map(|job| (stage, job)));
+        let job =
+            elsewhere.as_ref().unwrap_or(&backups.snapshots).job(reconcile, &stage.job(snapshot)).await?;
+        seen.jobs.extend(job.map(|job| (stage, job)));
     }
     let stage = seen.record.as_ref().filter(|_| snapshot.is_pending()).map(|(record, _)| record.stage);
     if stage == Some(Stage::TakeOnNode) && seen.subject.is_some() {
@@ -101,12 +130,13 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
     if let (Step::Queue(database), Some(subject)) = (decide(&seen), &seen.subject)
         && claim()
     {
+        let place = seen.place(taker)?;
         if let Some(cluster) = hosted {
-            let set = stateful_set(taker, subject, database).await?;
+            let set = stateful_set(place, subject, database).await?;
             let objects = Hosted {
                 cluster,
-                config_maps: list(taker, subject, &selector(subject, "cluster")).await?,
-                pods: pods(taker, subject, set.as_ref()).await?,
+                config_maps: list(place, subject, &selector(subject, "cluster")).await?,
+                pods: pods(place, subject, set.as_ref()).await?,
                 set,
             };
             seen.database = Some(objects.find(database, reconcile.now));
@@ -115,7 +145,7 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
                 Api::namespaced(taker.context.client().clone(), &subject.namespace).get_opt(cluster).await?;
             let controllers = format!("{LABEL_CLUSTER_NAME}={cluster},{LABEL_CONTROL_PLANE}");
             let (machines, configs) =
-                (list(taker, subject, &controllers).await?, list(taker, subject, &controllers).await?);
+                (list(place, subject, &controllers).await?, list(place, subject, &controllers).await?);
             seen.database = Some(source::on_machines(
                 control_plane,
                 owner.as_ref(),
@@ -140,7 +170,7 @@ async fn is_awaited(taker: &Taker, seen: &Observed) -> anyhow::Result<bool> {
     let Some(subject) = seen.subject.as_ref().filter(|it| is_final && it.state != State::Serving) else {
         return Ok(false);
     };
-    let maps: Vec<ConfigMap> = list(taker, subject, &selector(subject, "cluster")).await?;
+    let maps: Vec<ConfigMap> = list(seen.place(taker)?, subject, &selector(subject, "cluster")).await?;
     Ok(maps.iter().find_map(|map| map.data.as_ref()?.get("finalSnapshot"))
         == seen.snapshot.metadata.name.as_ref())
 }
@@ -151,19 +181,19 @@ fn if_restoring(control_plane: &impl ControlPlane) -> Option<Subject> {
 
 /// The StatefulSet with the database, if the control plane is hosted.
 pub(super) async fn stateful_set(
-    taker: &Taker,
+    place: &Context,
     subject: &Subject,
     database: Database,
 ) -> anyhow::Result<Option<StatefulSet>> {
-    Ok(list(taker, subject, &selector(subject, component(database))).await?.pop())
+    Ok(list(place, subject, &selector(subject, component(database))).await?.pop())
 }
 
 /// One that was taken over may select other labels than ours, and pods of Jobs with them.
-async fn pods(taker: &Taker, subject: &Subject, set: Option<&StatefulSet>) -> anyhow::Result<Vec<Pod>> {
+async fn pods(place: &Context, subject: &Subject, set: Option<&StatefulSet>) -> anyhow::Result<Vec<Pod>> {
     let Some(set) = set else { return Ok(Vec::new()) };
     let labels = set.spec.iter().flat_map(|spec| spec.selector.match_labels.iter().flatten());
     let labels: Vec<_> = labels.map(|(key, value)| format!("{key}={value}")).collect();
-    let mut pods: Vec<Pod> = list(taker, subject, &labels.join(",")).await?;
+    let mut pods: Vec<Pod> = list(place, subject, &labels.join(",")).await?;
     pods.retain(|pod| {
         pod.metadata.name.as_ref().and_then(|name| name.rsplit_once('-')).map(|(stem, _)| stem)
             == set.metadata.name.as_deref()
@@ -182,12 +212,13 @@ fn selector(subject: &Subject, component: &str) -> String {
     format!("app=k0smotron,cluster={},component={component}", subject.cluster)
 }
 
-async fn list<K>(taker: &Taker, subject: &Subject, labels: &str) -> anyhow::Result<Vec<K>>
+async fn list<K>(place: &Context, subject: &Subject, labels: &str) -> anyhow::Result<Vec<K>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned,
 {
-    let api = Api::<K>::namespaced(taker.context.client().clone(), &subject.namespace);
-    let found = api.list(&ListParams::default().labels(labels)).await;
+    let api = Api::<K>::namespaced(place.client().clone(), &subject.namespace);
+    // A hosting cluster may not answer.
+    let found = without_permit(api.list(&ListParams::default().labels(labels))).await;
     Ok(found
         .with_context(|| format!("cannot list the {} of cluster {}", K::plural(&()), subject.cluster))?
         .items)

@@ -12,7 +12,7 @@ use super::decide::{Action, Step, decide};
 use super::observe::Observed;
 use super::record::Stage;
 
-/// Slots, databases and Jobs in workload clusters are not watched, because they matter only for moments.
+/// Slots, databases and Jobs in other clusters trigger nothing, because they matter only for moments.
 const POLL: Duration = Duration::from_secs(2);
 
 pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
@@ -31,6 +31,7 @@ pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
         Some(SnapshotStatus { observed_generation: snapshot.metadata.generation, conditions: Vec::new() });
     match step {
         Step::Queue(_) | Step::Wait(_) | Step::Follow(Stage::TakeOnNode, ..) => plan.next = Next::In(POLL),
+        Step::Follow(..) if seen.hosting.is_some() => plan.next = Next::In(POLL),
         Step::Follow(_, _, Some(time)) => {
             plan.next = Next::In(time.duration_since(seen.now).unsigned_abs().max(POLL));
         }
@@ -98,6 +99,7 @@ fn condition(seen: &Observed, step: &Step) -> Condition {
         Step::Follow(Stage::TakeOnNode, message, _) => {
             format!("In kube-system of the workload cluster: {message}")
         }
+        Step::Follow(_, message, _) if seen.hosting.is_some() => format!("In the hosting cluster: {message}"),
         Step::Wait(message) | Step::Follow(_, message, _) => message.clone(),
         _ => String::new(),
     };

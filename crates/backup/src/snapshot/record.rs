@@ -44,7 +44,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// Those whose Jobs run in the management cluster.
+    /// Those whose Jobs run in the management cluster, or in the hosting cluster of the control plane.
     pub const HERE: [Self; 4] = [Self::Take, Self::ReadBack, Self::StoreManifest, Self::DeleteFiles];
 
     /// The name of the Job and its Secret.

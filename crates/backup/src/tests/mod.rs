@@ -1,5 +1,6 @@
 //! Observations for the tests: the cluster `team/shop`, which was created at minute 0.
 
+mod hosting;
 mod keyring;
 mod retention;
 mod schedule;

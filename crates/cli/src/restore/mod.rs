@@ -26,6 +26,7 @@ use crate::management::{Management, kind};
 use crate::object::{is_deleting, members_of, name, text, uid};
 use crate::output::{self, Progress};
 use course::{Course, Next};
+pub use request::patch;
 
 #[derive(clap::Args)]
 pub struct Options {
@@ -145,6 +146,16 @@ async fn discard(
     labels: &str,
     options: &Options,
 ) -> Result<bool> {
+    if control_plane.object["spec"]["remoteHostCluster"]["kubeconfigRef"].is_object() {
+        let state =
+            management.get(&control_plane.kind, name(&control_plane.object)).await?.unwrap_or_default();
+        let asked = backup::step(crate::object::condition(&state, api::reasons::cluster::restoring::TYPE));
+        output::note(&format!(
+            "{asked}\nThis command cannot delete {} in a hosting cluster, and waits for you.",
+            kind.plural
+        ));
+        return Ok(false);
+    }
     let waiting = async || {
         let now = management.get(&control_plane.kind, name(&control_plane.object)).await?;
         anyhow::Ok(now.filter(|it| course::awaits_deletion(it, &options.from)))
@@ -177,10 +188,15 @@ async fn discard(
     Ok(true)
 }
 
+/// An admission policy can only choose the status code and the message, in which ours name the label.
+fn is_by_protection(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(kube::Error::Api(it)) if it.code == 403 && it.message.contains(DELETION_PROTECTION))
+}
+
 /// The user has agreed to lose this object, so its protection is lifted. The rest of the cluster keeps it.
 async fn delete_even_if_protected(management: &Management, kind: &ApiResource, object: &Value) -> Result<()> {
     match management.delete(kind, object).await {
-        Err(error) if format!("{error:#}").contains(DELETION_PROTECTION) => {
+        Err(error) if is_by_protection(&error) => {
             let lifted = json!({"metadata": {"uid": uid(object), "labels": {DELETION_PROTECTION: "false"}}});
             let (api, options) = (management.api(kind), PatchParams::default());
             api.patch(name(object), &options, &Patch::Merge(lifted)).await.context(error)?;
@@ -191,7 +207,7 @@ async fn delete_even_if_protected(management: &Management, kind: &ApiResource, o
 }
 
 /// Without a terminal the answer is no.
-fn agrees(question: &str) -> Result<bool> {
+pub fn agrees(question: &str) -> Result<bool> {
     let mut answer = String::new();
     if std::io::stdin().is_terminal() {
         output::note(&format!("{question} [y/N]"));

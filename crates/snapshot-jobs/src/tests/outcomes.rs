@@ -67,12 +67,12 @@ fn only_a_report_is_a_success() {
 #[test]
 fn a_pod_that_is_refused_stuck_or_gone_fails_after_a_while() {
     let no_image =
-        container("etcd-tools", &json!({"waiting": {"reason": "ErrImagePull", "message": "not found"}}));
+        container("etcd-tools", &json!({"waiting": {"reason": "ErrImagePull", "message": "i/o timeout"}}));
     let no_node =
         json!({"conditions": [{"type": "PodScheduled", "status": "False", "message": "0/3 nodes"}]});
     for (job, pod, seconds, cause, words) in [
         (json!({}), None, 120, Cause::PodRefused, "no pod"),
-        (json!({"active": 1}), Some(&no_image), 600, Cause::CannotStart, "ErrImagePull: not found"),
+        (json!({"active": 1}), Some(&no_image), 600, Cause::CannotStart, "ErrImagePull: i/o timeout"),
         (json!({"active": 1}), Some(&no_node), 600, Cause::CannotStart, "0/3 nodes"),
         (
             json!({"conditions": [{"type": "Complete", "status": "True"}]}),
@@ -88,6 +88,32 @@ fn a_pod_that_is_refused_stuck_or_gone_fails_after_a_while() {
         assert!(message.contains(words) && look_again == Timestamp::from_second(seconds).ok(), "{message}");
         assert_failed(&after(seconds, &job, pod), cause, words);
     }
+}
+
+#[test]
+fn s_13_an_image_that_cannot_be_pulled_names_its_flag_at_once_and_ends_the_job_unless_that_may_pass() {
+    let after_a_second = |name: &str, reason: &str, message: &str| {
+        let status = container(name, &json!({"waiting": {"reason": reason, "message": message}}));
+        after(1, &json!({"active": 1}), Some(&status))
+    };
+    let long = format!("failed to pull \"{}\": 401 Unauthorized", "a".repeat(600));
+    for (name, reason, message, flag) in [
+        (
+            "snapshot",
+            "ImagePullBackOff",
+            r#"Back-off pulling image "localhost/k0smotron:1""#,
+            "--snapshot-image",
+        ),
+        ("snapshot", "InvalidImageName", "", "--snapshot-image"),
+        ("snapshot", "ErrImagePull", &long, "--snapshot-pull-secrets"),
+        ("etcd-tools", "ErrImagePull", "quay.io/etcd:v3: not found", "--image-registry"),
+    ] {
+        assert_failed(&after_a_second(name, reason, message), Cause::CannotStart, flag);
+    }
+    let limited = after_a_second("snapshot", "ErrImagePull", "429 Too Many Requests");
+    assert!(matches!(&limited, Outcome::Running { message, .. } if message.contains("--snapshot-image")));
+    let other = after_a_second("snapshot", "CreateContainerConfigError", r#"secret "job" not found"#);
+    assert!(matches!(&other, Outcome::Running { message, .. } if !message.contains("image")), "{other:?}");
 }
 
 #[test]

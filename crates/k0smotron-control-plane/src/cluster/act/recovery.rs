@@ -33,7 +33,7 @@ impl Actor<'_> {
     pub(super) async fn start_job(&self, job: &WantedJob) -> anyhow::Result<bool> {
         let Self { hosted, reconcile, seen, wanted, .. } = *self;
         // The cache of Jobs may not have been filled when it was observed.
-        if hosted.management.snapshots.job(reconcile, &job.name).await?.is_some() {
+        if hosted.snapshots().job(reconcile, &job.name).await?.is_some() {
             return Ok(false);
         }
         let (origin, opened) = (&seen.origin, self.open(&job.snapshot).await?);

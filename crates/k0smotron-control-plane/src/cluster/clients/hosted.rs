@@ -11,6 +11,7 @@ use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::{Api, ApiResource, DynamicObject};
 use reconcile::{Cache, Change, Context, Entry, Key, ObjectId, OptionalKind, Served, Triggered, Triggers};
+use snapshot_access::Snapshots;
 use tokio::sync::mpsc::UnboundedSender;
 use workload::{HostingAccess, References};
 
@@ -42,6 +43,8 @@ pub(in crate::cluster) struct Hosted {
     // These two need rights beyond a namespace, so in a hosting cluster they are watched only once they are needed.
     nodes: OnceLock<Cache<NodeFact>>,
     tls_routes: OnceLock<OptionalKind<RouteFact>>,
+    /// Only in a hosting cluster, and only once a cluster there has a backup or a restore.
+    snapshots: OnceLock<Snapshots>,
     wake: UnboundedSender<Triggered>,
 }
 
@@ -90,6 +93,7 @@ impl Hosted {
             references,
             nodes: OnceLock::new(),
             tls_routes: OnceLock::new(),
+            snapshots: OnceLock::new(),
             wake,
         };
         hosted.follow(
@@ -109,6 +113,18 @@ impl Hosted {
 
     fn follow(&self, triggers: Triggers) {
         triggers.send_to::<HostedCluster>(&self.context, &self.wake);
+    }
+
+    /// Snapshots, with the Jobs in this cluster, which are watched from now on.
+    pub fn snapshots(&self) -> &Snapshots {
+        if self.remote.is_none() {
+            return &self.management.snapshots;
+        }
+        self.snapshots.get_or_init(|| {
+            let snapshots = self.management.snapshots.in_hosting_cluster(&self.context);
+            self.follow(snapshots.trigger_by_owner(Triggers::new(), facts::hosted_cluster));
+            snapshots
+        })
     }
 
     /// The nodes, which are watched from now on.

@@ -1,6 +1,6 @@
 //! What a cluster needs to know about others. Indexes keep the cost independent of their number.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use api::HostedCluster;
 use reconcile::{Cache, Change, Entry, Key, Served};
@@ -49,7 +49,19 @@ impl Hosted {
         routing::other_owner(cluster, host, &claimants, &holders)
     }
 
-    /// The records of all clusters that have this data.
+    /// Whether another cluster has this data, and its record may be in other caches than these. Until it has been
+    /// reconciled, its uid stands in, which is the id of all data that no restore or move has brought.
+    pub fn has_distant_twin(&self, cluster: &Key, data_id: &str) -> bool {
+        let all = self.management.clusters.all();
+        let memory = self.management.memory.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter().filter(|other| other.key() != *cluster).any(|other| {
+            let known = memory.get(&other.key()).and_then(|it| it.data_id.as_deref());
+            (self.remote.is_some() || other.fact.spec.hosting_kubeconfig().is_some())
+                && known.unwrap_or(other.uid()) == data_id
+        })
+    }
+
+    /// The records of all clusters here that have this data.
     pub fn data_records(&self, data_id: &str) -> Vec<Arc<Entry<ConfigMapFact>>> {
         let id = |map: &Entry<ConfigMapFact>| map.fact.data.iter().map(|record| record.id.clone()).collect();
         self.config_maps.find(id, &[data_id])

@@ -63,6 +63,8 @@ pub(super) struct Memory {
     /// These two are kept so that measuring that costs the management cluster no request.
     pub etcd_keys: Option<Arc<etcd::Keys>>,
     pub workload: Option<WorkloadCluster>,
+    /// The id in the record of its data, which the caches of other hosting clusters lack.
+    pub data_id: Option<String>,
     /// Since when Jobs have been known to have failed, by uid.
     pub failed_jobs: BTreeMap<String, Timestamp>,
     /// How often etcd has been asked without an answer since the last one.

@@ -31,12 +31,19 @@ pub struct RecoveryFacts {
     pub has_twin: bool,
     /// The Jobs of restores.
     pub jobs: Vec<JobFact>,
-    /// The Secrets of the backup that a move would leave behind; `None` outside Cluster API.
+    /// The kubeconfig of the hosting cluster lacks the rights for Jobs.
+    pub jobs_are_forbidden: bool,
+    /// The Secrets of the backup that a move would leave behind; `None` outside Cluster API, and if the data stays in a
+    /// hosting cluster.
     pub unmovable: Option<Vec<String>>,
     /// Its Cluster of Cluster API is paused, although the cache does not show that yet.
     pub is_paused: bool,
+    /// What `spec.backup.before` depends on. It is read during a deletion too.
+    pub before: snapshot_access::before::Facts,
     /// The condition `BackupReady`.
     pub backup_ready: Option<Condition>,
+    /// What is known of an etcd without a quorum. That needs no `spec.backup`.
+    pub quorum: super::quorum::QuorumFacts,
 }
 
 /// A Job.

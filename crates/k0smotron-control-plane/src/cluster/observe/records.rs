@@ -3,11 +3,13 @@
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use reconcile::Key;
+use workload::HostingPlace;
 
 use super::Reader;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::inventory;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{own_root_owner, root_owner};
 use crate::cluster::rules::storage::replacement;
@@ -40,6 +42,7 @@ impl Reader<'_> {
             seen.config_maps.extend(found.as_deref().map(Seen::of));
         }
         seen.origin.root_owner = own_root_owner(seen);
+        self.share_hosting_cluster(seen);
         if seen.origin.root_owner.is_some() && seen.status.endpoint.is_none() {
             handover::inherit(seen);
         }
@@ -51,5 +54,17 @@ impl Reader<'_> {
             seen.hosting = Hosting::WithoutNamespace;
         }
         Ok(())
+    }
+
+    /// A Snapshot has the data and the CAs, so a Cluster gets none of a control plane that it has not claimed (S-12).
+    fn share_hosting_cluster(&self, seen: &Observed) {
+        let is_claimed = root_owner(seen).is_some_and(|root| seen.origin.has_labelled(root));
+        let has_jobs = seen.data_record().is_some() || inventory::needs_data_record(&seen.spec);
+        let place = (is_claimed && has_jobs).then(|| HostingPlace {
+            cluster_uid: seen.origin.uid.clone(),
+            context: self.hosted.context.clone(),
+            root_owner: seen.origin.owner(&seen.names().data_record()),
+        });
+        self.hosted.management.workloads.hosting_places().set(&self.reconcile.key, place);
     }
 }

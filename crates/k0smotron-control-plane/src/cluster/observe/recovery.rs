@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::HostedCluster;
+use api::reasons::snapshot::backup_ready;
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_MOVE};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, ResourceExt as _};
-use reconcile::Reads;
+use reconcile::{Condition, Reads};
 use snapshot_jobs::Outcome;
 use workload::keys::sealed_digest;
 
@@ -20,8 +21,8 @@ use crate::cluster::rules::spec::validation;
 
 /// The Secrets that the target of a move needs, if clusterctl moves this cluster at all.
 pub(super) fn secrets_to_move(cluster: &HostedCluster, seen: &Observed) -> Option<BTreeSet<String>> {
-    let backup =
-        seen.spec.backup.as_ref().filter(|it| has_control_plane(cluster) && it.errors().is_empty())?;
+    let data_moves = has_control_plane(cluster) && seen.spec.hosting_kubeconfig().is_none();
+    let backup = seen.spec.backup.as_ref().filter(|it| data_moves && it.errors().is_empty())?;
     let names = match seen.saved_as().and_then(|name| seen.stored(name)) {
         Some(stored) => [&stored.encryption_secret_name, &stored.s3.secret_name],
         None => [&backup.encryption_secret_name, &backup.s3.secret_name],
@@ -42,6 +43,7 @@ impl Reader<'_> {
         if seen.data_record().is_none() && !inventory::needs_data_record(&seen.spec) {
             return Ok(());
         }
+        self.remember(|memory| memory.data_id = data_id);
         let record = seen.data_record().cloned().unwrap_or_default();
         let asked = seen.spec.snapshot_to_restore().map(str::to_owned);
         // This Snapshot has the former endpoint for the message about spec.restore, and the version for the upgrade check.
@@ -61,12 +63,17 @@ impl Reader<'_> {
             asked.filter(|_| may_begin).and_then(|name| seen.stored(&name)).is_some_and(|stored| {
                 let records = self.hosted.data_records(&stored.data_id);
                 records.iter().any(|map| seen.data_map().is_none_or(|own| own.uid != map.uid()))
+                    || self.hosted.has_distant_twin(key, &stored.data_id)
             });
-        self.read_jobs(seen).await?;
+        let missing_right = self.read_rights(seen).await;
+        if !seen.recovery.jobs_are_forbidden {
+            self.read_jobs(seen).await?;
+        }
         self.read_move(seen).await?;
         let target = request::target(seen).filter(|_| validation::wanted(seen).is_ok());
         if let Some(name) = target.filter(|name| seen.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
+            let opened = missing_right.map_or(opened, Err);
             seen.recovery.keyring =
                 opened.as_ref().ok().and_then(|it| Some(it.keyring.as_ref()?.fact().clone()));
             seen.recovery.keys = Some(opened.map(|opened| {
@@ -75,6 +82,11 @@ impl Reader<'_> {
             }));
         }
         Ok(())
+    }
+
+    pub(super) async fn read_before(&self, seen: &mut Observed) {
+        let snapshots = &self.hosted.management.snapshots;
+        seen.recovery.before = snapshots.before(&*self.reconcile.object, seen.spec.backup.as_ref()).await;
     }
 
     pub(super) async fn read_pending_snapshot(&self, seen: &mut Observed) -> anyhow::Result<()> {
@@ -88,10 +100,26 @@ impl Reader<'_> {
         Ok(())
     }
 
+    /// The right that the kubeconfig of a hosting cluster lacks. All but backups and restores work without it (H-130).
+    async fn read_rights(&self, seen: &mut Observed) -> Option<String> {
+        self.hosted.remote.as_ref()?;
+        let snapshots = self.hosted.snapshots();
+        let Some(why) = snapshots.missing_right_to_watch().await else {
+            request::target(seen)?;
+            return snapshots.missing_right_to_restore(&seen.origin.namespace).await;
+        };
+        seen.recovery.jobs_are_forbidden = true;
+        if let Some(condition) = &mut seen.recovery.backup_ready {
+            *condition = Condition::new(backup_ready::TYPE, false, backup_ready::SNAPSHOTS_UNAVAILABLE, &why);
+        }
+        Some(why)
+    }
+
     async fn read_jobs(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let (snapshots, key) = (&self.hosted.management.snapshots, &self.reconcile.key);
+        let (snapshots, key) = (self.hosted.snapshots(), &self.reconcile.key);
+        let owner = seen.origin.root_owner.as_ref().unwrap_or(&seen.origin.uid);
         let (known, mut failed) = (self.remember(|memory| memory.failed_jobs.clone()), BTreeMap::new());
-        for name in snapshots.job_names(&key.namespace, &seen.origin.uid) {
+        for name in snapshots.job_names(&key.namespace, owner) {
             let Some(job) = snapshots.job(self.reconcile, &name).await? else { continue };
             let failed_since = matches!(job.outcome, Outcome::Failed(_))
                 .then(|| known.get(&job.uid).copied().unwrap_or(seen.now));

@@ -31,7 +31,7 @@ const BLOCKED: &str = "a move would lose data; see the condition ReadyToMove of 
 /// Each step is decided again on live reads, because most rest on the absence of pods or PVCs.
 pub(super) fn step(
     plan: &mut ClusterPlan,
-    Situation { seen, wanted, .. }: &Situation<'_>,
+    situation @ Situation { seen, wanted, .. }: &Situation<'_>,
     step: &DataStep,
     permit: Option<Permit>,
 ) {
@@ -83,6 +83,7 @@ pub(super) fn step(
             plan.effects.extend(filled.map(|claim| super::objects::label(seen, claim)));
             plan.effects.extend(change(seen, next));
         }
+        DataStep::Quorum(step) => super::quorum::step(plan, situation, step, permit),
         DataStep::GenerateCas => plan.effects.push(Effect::Act(Action::ReplaceCas)),
         DataStep::TrustCas(digest) => {
             for set in seen.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(digest)) {
@@ -144,6 +145,10 @@ pub(super) fn accompany(
         return;
     };
     plan.independent.extend(change(seen, record));
+    if seen.recovery.jobs_are_forbidden {
+        // Roles in a hosting cluster are not watched.
+        plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(30)));
+    }
     let jobs = &seen.recovery.jobs;
     let others = jobs.iter().filter(|job| recovery.job.as_ref().is_none_or(|it| it.name != job.name));
     plan.independent

@@ -69,6 +69,18 @@ impl HostingClusters {
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<Result<Option<Arc<Hosted>>, Hosting>> {
         let Some(reference) = reconcile.object.spec.hosting_kubeconfig() else { return Ok(Ok(None)) };
+        let found = self.connect(reconcile, reference).await;
+        if !matches!(found, Ok(Ok(_))) {
+            self.management.workloads.hosting_places().set(&reconcile.key, None);
+        }
+        Ok(found?.map(Some))
+    }
+
+    async fn connect(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        reference: &KubeconfigRef,
+    ) -> anyhow::Result<Result<Arc<Hosted>, Hosting>> {
         let subscribed = match self.read_kubeconfig(reconcile, reference).await? {
             Ok(text) => self
                 .use_kubeconfig(&reconcile.key, reference, &text)
@@ -89,12 +101,13 @@ impl HostingClusters {
         Ok(match connection.state() {
             State::Connecting | State::OnlyNamespaces => Err(Hosting::Connecting),
             State::Failed(problem, message) => Err(Hosting::Unusable(problem, message)),
-            State::Ready(hosted) => Ok(Some(hosted)),
+            State::Ready(hosted) => Ok(hosted),
         })
     }
 
     pub fn forget(&self, cluster: &Key) {
         self.kubeconfigs.forget(cluster);
+        self.management.workloads.hosting_places().set(cluster, None);
         lock(&self.users).remove(cluster);
     }
 

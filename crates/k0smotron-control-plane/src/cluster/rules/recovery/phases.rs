@@ -24,6 +24,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::script;
 use crate::cluster::rules::adoption::owners::is_restored;
+use crate::cluster::rules::etcd::regain::QuorumStep;
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::storage::{claims, deleted};
 
@@ -53,6 +54,8 @@ pub enum DataStep {
     GenerateCas,
     /// Record that pods trust the CAs with this digest.
     TrustCas(String),
+    /// Take this step in the recovery of a lost quorum.
+    Quorum(Box<QuorumStep>),
 }
 
 /// A Job that should exist.
@@ -139,7 +142,8 @@ impl Rules<'_> {
         // etcd is saved over the network, so its deleted PVCs are readable for as long as it runs.
         let is_readable =
             copies::are_here(seen) || (self.wanted.runs_etcd() && deleted::needed(seen).is_some());
-        let saves = seen.spec.backup.is_some() && is_readable && !is_futile;
+        let saves =
+            seen.spec.backup.is_some() && is_readable && !is_futile && !seen.recovery.jobs_are_forbidden;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },
@@ -252,9 +256,10 @@ impl Rules<'_> {
     /// What to wait for while the pods must not stop without a final Snapshot (H-91).
     fn unless_given_up(self, reason: Reason, why: &str) -> Option<Recovery> {
         let deleted = deleted::needed(self.seen)?;
+        let place = if self.seen.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message = format!(
             "{why}; the present data is on deleted PVCs, and ends with their pods; remove the annotation {REINITIALIZE} to \
-             keep it, or give it up: {}",
+             keep it, or give it up{place}: {}",
             deleted.command()
         );
         let pods = deleted
@@ -298,7 +303,7 @@ impl Rules<'_> {
 }
 
 /// No pod is deleted by force, because it may still run on a node that does not answer.
-fn unless_gone(now: Timestamp, set: Option<&Seen<SetFact>>, pods: &[Seen<PodFact>]) -> Option<Recovery> {
+pub fn unless_gone(now: Timestamp, set: Option<&Seen<SetFact>>, pods: &[Seen<PodFact>]) -> Option<Recovery> {
     let message = if let Some(pod) = pods.first() {
         let node = pod.fact.ending.as_ref().filter(|(_, by)| *by <= now).map(|(node, _)| {
             format!("; if node {node} is unreachable, bring it back, or power it off and delete the Node")

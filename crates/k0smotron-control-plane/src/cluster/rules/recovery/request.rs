@@ -62,8 +62,7 @@ pub fn database(seen: &Observed) -> Result<Database, &'static str> {
         );
     }
     seen.spec.backup_source().ok().filter(|_| seen.storage().location() == Location::Claims).ok_or(
-        "a restore needs etcd, or sqlite with spec.persistence.type pvc, and no spec.remoteHostCluster; restore it into \
-         a new cluster of that kind",
+        "a restore needs etcd, or sqlite with spec.persistence.type pvc; restore it into a new cluster of that kind",
     )
 }
 

@@ -135,7 +135,9 @@ impl Rules<'_> {
         };
         let names: Vec<_> = claims.iter().map(|claim| &*claim.name).collect();
         let (namespace, names) = (&self.seen.origin.namespace, names.join(" "));
-        let message = format!("{why} save what you need and run: kubectl delete pvc -n {namespace} {names}");
+        let place = if self.seen.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
+        let message =
+            format!("{why} save what you need and run{place}: kubectl delete pvc -n {namespace} {names}");
         // A PVC of a user may lack the labels by which PVCs are watched.
         let timer = self.seen.now.checked_add(RETRY).ok();
         let in_the_way =

@@ -2,6 +2,7 @@
 
 mod cases;
 mod deleted_volumes;
+mod hosting;
 mod key_cases;
 mod key_world;
 mod manager;

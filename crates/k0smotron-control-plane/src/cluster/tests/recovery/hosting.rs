@@ -1,0 +1,32 @@
+//! Backups and restores in a hosting cluster.
+
+use api::snapshot::FINAL;
+use reconcile::{Effect, Next};
+
+use super::super::settled::ETCD;
+use super::world::World;
+use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::plan::plan;
+use crate::cluster::stays_in_management_cluster;
+
+#[test]
+fn h130_without_the_rights_for_jobs_a_hibernation_waits_for_no_snapshot() {
+    let mut world = World::new(ETCD);
+    world.seen.recovery.jobs_are_forbidden = true;
+    assert_eq!(plan(&world.observed()).next, Next::In(std::time::Duration::from_secs(30)));
+    world.seen.spec.hibernate = Some(true);
+    world.rounds(8);
+    assert!(world.seen.pods.is_empty() && world.seen.etcd_pods.is_empty());
+    assert_eq!((world.seen.data_phase(), world.seen.recovery.snapshots.len()), (DataPhase::Serving, 1));
+}
+
+#[test]
+fn s12_a_snapshot_is_requested_in_the_management_cluster_and_the_record_of_the_data_is_not() {
+    let mut world = World::new(ETCD);
+    world.seen.config_maps.retain(|map| map.fact.data.is_none());
+    let record = plan(&world.observed()).independent.pop().unwrap();
+    world.seen.hosting = Hosting::Reached;
+    let request = Effect::create(snapshot_access::request("ns", "last", "one", FINAL));
+    assert_eq!([request, record].map(|it| stays_in_management_cluster(&world.seen, &it)), [true, false]);
+}
