@@ -9,6 +9,8 @@ pub use crate::control_plane::Restore;
 pub const REINITIALIZE: &str = "k0smotron.io/reinitialize";
 /// On a hibernated hosted control plane, by users: confirms that its CAs are replaced.
 pub const REPLACE_CAS: &str = "k0smotron.io/replace-cas";
+/// On a control plane, by users: the upgrade or deletion that goes on without the Snapshot of `spec.backup.before`.
+pub const SKIP_SNAPSHOT: &str = "k0smotron.io/skip-snapshot";
 
 /// Where and when snapshots of the database are stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -25,11 +27,24 @@ pub struct Backup {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub keep: Option<i32>,
+    /// What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+    /// plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub before: Vec<Before>,
     /// A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
     /// first encrypts and all decrypt. Keep a copy elsewhere: no snapshot can be restored without it.
     pub encryption_secret_name: String,
     /// The bucket.
     pub s3: S3,
+}
+
+/// What cannot be taken back without a Snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Before {
+    /// An upgrade to the next minor version.
+    MinorUpgrade,
+    /// The deletion of the control plane.
+    Deletion,
 }
 
 /// A bucket of S3 or a compatible store.

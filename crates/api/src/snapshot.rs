@@ -10,8 +10,8 @@ use crate::{Sensitive, backup::S3, cel, reasons::snapshot::ready};
 pub const FORMAT: i32 = 1;
 /// Its value if the keys of the cluster's Secrets are sealed too. A release that would ignore them refuses it.
 pub const FORMAT_WITH_KEYRING: i32 = 2;
-/// A label on the Snapshots that the manager has requested: [`SCHEDULED`], [`FINAL`] or [`SETTINGS`]. Retention
-/// deletes no others.
+/// A label on the Snapshots that the manager has requested: [`SCHEDULED`], [`FINAL`], [`SETTINGS`], or [`BEFORE`] and an
+/// occasion. Retention deletes no others.
 pub const TRIGGER: &str = "k0smotron.io/snapshot-trigger";
 /// The schedule has requested it.
 pub const SCHEDULED: &str = "scheduled";
@@ -19,6 +19,10 @@ pub const SCHEDULED: &str = "scheduled";
 pub const FINAL: &str = "final";
 /// It tries a changed store or key.
 pub const SETTINGS: &str = "settings";
+/// `spec.backup.before` has asked for it. The occasion follows, as in `before-v1.36` and `before-etcd-3.7`.
+pub const BEFORE: &str = "before-";
+/// The deletion of its control plane has waited for it.
+pub const BEFORE_DELETION: &str = "before-deletion";
 /// An annotation that exempts a Snapshot from retention, unless its value is `false`.
 pub const KEEP: &str = "k0smotron.io/keep";
 /// On a Snapshot that has failed for good: `<reason>: <message>`. A move would drop that from the status.

@@ -2,7 +2,7 @@
 
 use api::Snapshot;
 use api::backup::Backup;
-use api::snapshot::{FINAL, KEEP, SCHEDULED, SETTINGS, Stored};
+use api::snapshot::{BEFORE, BEFORE_DELETION, FINAL, KEEP, SCHEDULED, SETTINGS, Stored};
 use kube::ResourceExt as _;
 use snapshot_access::is_ready;
 
@@ -10,6 +10,8 @@ use crate::subject::{State, Subject};
 
 /// Enough to show whether failures have one cause.
 const FAILURES_KEPT: usize = 3;
+/// Each attempt at the same upgrade takes a Snapshot, and one that never begins must not fill the bucket.
+const ATTEMPTS_KEPT: usize = 3;
 
 /// The Snapshot whose files are deleted next. One at a time, so that a store which refuses costs one Job for each new
 /// Snapshot, however many have piled up. `neighbours` are the control planes of the namespace.
@@ -35,8 +37,16 @@ pub fn next_to_expire<'a>(
     // Otherwise credentials that change often would shorten the history.
     let (trials, counted): (Vec<_>, Vec<_>) = own.partition(|it| it.trigger() == Some(SETTINGS));
     let outdated_trials = trials.into_iter().filter(|it| it.time() < latest.time());
+    // Those before an upgrade or a deletion count only once a user has released them (S-10).
+    let (before, counted): (Vec<_>, Vec<_>) =
+        counted.into_iter().partition(|it| is_before(it) && !it.annotations().contains_key(KEEP));
+    let outdated_attempts = before.iter().copied().filter(|it| {
+        let later = before.iter().filter(|later| later.trigger() == it.trigger() && later.time() > it.time());
+        it.trigger() != Some(BEFORE_DELETION) && later.count() >= ATTEMPTS_KEPT
+    });
     let is_named = |snapshot: &Snapshot| neighbours.iter().any(|it| it.restore == snapshot.metadata.name);
-    let expired = counted.into_iter().skip(backup.effective_keep()).chain(outdated_trials);
+    let expired =
+        counted.into_iter().skip(backup.effective_keep()).chain(outdated_trials).chain(outdated_attempts);
     expired.filter(|it| !is_named(it)).min_by_key(|it| it.time())
 }
 
@@ -52,11 +62,16 @@ pub fn must_be_marked(subject: &Subject, snapshot: &Snapshot) -> bool {
 /// Whether a failed Snapshot is deleted.
 pub fn is_old_failure(subject: &Subject, all: &[Snapshot], name: &str) -> bool {
     let failed = all.iter().rev().filter(|it| is_automatic(it) && it.failure().is_some());
-    subject.state == State::Serving && failed.skip(FAILURES_KEPT).any(|it| it.name_any() == name)
+    let may_go = |it: &Snapshot| subject.state == State::Serving || is_before(it);
+    failed.skip(FAILURES_KEPT).any(|it| it.name_any() == name && may_go(it))
+}
+
+fn is_before(snapshot: &Snapshot) -> bool {
+    snapshot.trigger().is_some_and(|it| it.starts_with(BEFORE))
 }
 
 fn is_automatic(snapshot: &Snapshot) -> bool {
-    matches!(snapshot.trigger(), Some(SCHEDULED | FINAL | SETTINGS))
+    (matches!(snapshot.trigger(), Some(SCHEDULED | FINAL | SETTINGS)) || is_before(snapshot))
         && snapshot.metadata.deletion_timestamp.is_none()
 }
 

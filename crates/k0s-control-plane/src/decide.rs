@@ -12,8 +12,8 @@ use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
 use crate::rules::repair::{self, Repair};
 use crate::rules::{
-    adoption, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restore, tunnel,
-    update_checks, version,
+    adoption, before, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restore,
+    tunnel, update_checks, version,
 };
 
 /// What is done next.
@@ -44,7 +44,8 @@ pub enum Step<'a> {
 
 /// The next step:
 ///
-/// 1. The control plane is being deleted: that needs nothing but its Machines. With `--cascade=orphan` they stay.
+/// 1. The control plane is being deleted: that needs nothing but its Machines, and the Snapshot that `before` may wait
+///    for. With `--cascade=orphan` they stay.
 /// 2. No Cluster refers to it: wait. The Go implementation has created it: follow `take_over`.
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
@@ -56,7 +57,7 @@ pub enum Step<'a> {
 /// 8. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent,
 ///    or while the hosts may have the only copies of the keyring. An update in place waits for the surveys of the hosts.
-///    A rollout waits for the components of its new controllers.
+///    A rollout waits for the components of its new controllers. A minor upgrade waits for its Snapshot.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
     if observed.is_paused() {
@@ -64,11 +65,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     }
     if observed.is_deleting() {
         let orphans = has_finalizer(FINALIZER_ORPHAN);
-        return Step::Members(if orphans {
-            membership::Step::RemoveFinalizer
-        } else {
-            membership::decide(facts)
-        });
+        let step = if orphans { membership::Step::RemoveFinalizer } else { membership::decide(facts) };
+        let obstacle = before::deletion_obstacle(observed).filter(|_| step == membership::Step::DeleteAll);
+        return obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message));
     }
     let obstacle = spec_obstacle(observed);
     if let (None, Some((reason, message))) = (&observed.cluster, &obstacle) {
@@ -121,9 +120,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         }
         _ if step.needs_new_machine() => creation_obstacle(observed),
         membership::Step::Delete(_) => keyring::obstacle(observed),
-        membership::Step::StartUpdate(_) => {
-            topology_obstacle(observed).or_else(|| update_checks::awaited_survey(observed))
-        }
+        membership::Step::StartUpdate(_) => topology_obstacle(observed)
+            .or_else(|| update_checks::awaited_survey(observed))
+            .or_else(|| before::upgrade_obstacle(observed)),
         membership::Step::Settled => {
             refused::impossible_change(observed).map(|why| (reconciled::CHANGE_REFUSED, why))
         }

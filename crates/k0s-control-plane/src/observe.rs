@@ -48,6 +48,7 @@ pub async fn observe(
         });
     }
     read_machines(controller, reconcile, &mut observed).await?;
+    observed.before = controller.snapshots.before(&**object, object.spec.backup.as_ref()).await;
     Box::pin(keyring::observe(controller, reconcile, &mut observed)).await?;
     let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
         controller.workloads.forget(&reconcile.key, &controller.wake);

@@ -20,7 +20,7 @@ use crate::model::patch::{annotate, id, if_unchanged, record};
 use crate::model::recovery::Action::HandOver;
 use crate::model::{Action, Observed, OwnMachine, annotations};
 use crate::rules::{
-    adoption, certificates, config, content, copy, endpoint, health_paths, in_place, keyring, label,
+    adoption, before, certificates, config, content, copy, endpoint, health_paths, in_place, keyring, label,
     machine_template, objects, outage, ranges, recovery, restore, tunnel, up_to_date, update_checks,
 };
 use crate::status::Report;
@@ -55,6 +55,8 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         Step::Members(step) => {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
             plan.events.extend(update_checks::warnings(observed, step));
+            plan.events
+                .extend(before::missed(observed).filter(|_| *step == membership::Step::RemoveFinalizer));
             effects(observed, &facts, step).unwrap_or_default()
         }
         Step::Adoption(step) => {
@@ -101,6 +103,9 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         .chain(health_paths::warning(observed));
     plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
     plan.next = upkeep::next(observed, &facts).or_sooner(recovery::next(observed)).or_sooner(plan.next);
+    if let Some(wait) = before::due(observed, reason) {
+        wait.add_to(&mut plan, observed.now);
+    }
 
     let compared = up_to_date::compare(observed);
     let report = Report { observed, facts: &facts, members: Members::of(&facts), compared, reason, message };

@@ -1,6 +1,7 @@
 //! The second layer: one module per question, and the objects that follow from the answers.
 
 pub mod adoption;
+pub mod before;
 pub mod certificates;
 pub mod components;
 pub mod config;

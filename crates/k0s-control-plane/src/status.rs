@@ -35,7 +35,7 @@ use crate::rules::{components, in_place, tunnel};
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Reasons of Reconciled that need no user.
-const NORMAL: [Reason; 17] = [
+const NORMAL: [Reason; 18] = [
     reconciled::RECONCILED,
     reconciled::PROGRESSING,
     reconciled::WAITING_FOR_CLUSTER,
@@ -47,6 +47,7 @@ const NORMAL: [Reason; 17] = [
     reconciled::WAITING_FOR_UPDATE,
     reconciled::WAITING_FOR_RESTART,
     reconciled::WAITING_FOR_RESTORE,
+    reconciled::TAKING_SNAPSHOT,
     reconciled::WAITING_FOR_ADOPTION,
     reconciled::READY_TO_ADOPT,
     reconciled::ROLLOUT_PAUSED,

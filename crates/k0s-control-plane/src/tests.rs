@@ -1,6 +1,7 @@
 //! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
 
 mod adoption;
+mod before;
 mod certificates;
 mod changes;
 mod components;

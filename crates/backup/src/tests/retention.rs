@@ -114,6 +114,31 @@ fn trials_of_new_settings_push_out_only_each_other() {
     assert_eq!([&all[..3], &all].map(|all| next_to_expire(&subject(), &[], all)), [None, Some(&all[2])]);
 }
 
+fn before(occasion: &str, mut snapshot: Snapshot) -> Snapshot {
+    snapshot.labels_mut().insert(TRIGGER.into(), format!("before-{occasion}"));
+    snapshot
+}
+
+#[test]
+fn s_10_snapshots_before_an_upgrade_or_a_deletion_stay_until_they_are_released_or_repeated() {
+    let next = |all: &[Snapshot]| next_to_expire(&subject(), &[], all).map(Snapshot::name_any);
+    let mut all = vec![before("v1.35", stored(1)), stored(2), stored(3)];
+    all.extend((4..8).map(|minute| before("deletion", stored(minute))));
+    all.extend((8..11).map(|minute| before("v1.36", stored(minute))));
+    assert_eq!(next(&all), None);
+    all.push(before("v1.36", stored(11)));
+    assert_eq!(next(&all).unwrap(), "s8");
+    all[0].annotations_mut().insert(api::snapshot::KEEP.into(), "false".into());
+    assert_eq!(next(&all).unwrap(), "s1");
+}
+
+#[test]
+fn the_failures_of_a_deletion_that_waits_do_not_pile_up() {
+    let all = (1..=4).map(|minute| before("deletion", failed(minute))).collect();
+    let seen = Observed { subject: Some(Subject { state: State::Other, ..subject() }), ..observed(all) };
+    assert_eq!(decide(&seen), Step::Delete);
+}
+
 #[test]
 fn a_deletion_is_stopped_for_a_restore() {
     let mut seen = expired();

@@ -6,7 +6,7 @@ use cluster_api::{Reason, ValidationError, reason};
 use kube::ResourceExt;
 
 use crate::model::{Observed, Template};
-use crate::rules::{endpoint, keyring, refused, tunnel};
+use crate::rules::{before, endpoint, keyring, refused, tunnel};
 
 /// Why the number of replicas is not followed.
 pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
@@ -65,7 +65,9 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
         return Some((reason::INVALID_SPEC, error.to_string()));
     }
     // The topology keeps the version of a control plane that has no Machine, because that reports none.
-    topology_obstacle(observed).filter(|_| !observed.machines.is_empty())
+    topology_obstacle(observed)
+        .filter(|_| !observed.machines.is_empty())
+        .or_else(|| before::upgrade_obstacle(observed))
 }
 
 /// What is built or installed now would be outdated as soon as the topology sets its version.

@@ -12,7 +12,7 @@ use membership::{Cause, Facts, Members, Step};
 
 use crate::model::{Observed, annotations};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle};
-use crate::rules::{copy, keyring, tunnel};
+use crate::rules::{before, copy, keyring, tunnel};
 
 pub struct Repair {
     /// What is wrong with the spec.
@@ -68,7 +68,8 @@ fn finding(observed: &Observed) -> Option<(Reason, String)> {
     let of_spec = [reason::INVALID_SPEC, reconciled::CHANGE_REFUSED, reconciled::REFERENCE_MISSING];
     let found = spec_obstacle(observed).or_else(|| creation_obstacle(observed))?;
     let has_keys = observed.keys.available && keyring::obstacle(observed).is_none();
-    (has_keys && (of_spec.contains(&found.0) || tunnel::refuses_spec(observed))).then_some(found)
+    let is_of_spec = of_spec.contains(&found.0) || before::REASONS.contains(&found.0);
+    (has_keys && (is_of_spec || tunnel::refuses_spec(observed))).then_some(found)
 }
 
 /// The size is recorded while a repair lasts, because a deleted Machine may be gone before its successor is created.

@@ -8,6 +8,7 @@
 //! that, their `k0smotron.io` Cluster, and Machines and MachinePools, because the deletion and the move of a control plane
 //! depend on its workers.
 
+mod before;
 mod decide;
 mod from_go;
 mod infrastructure;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use api::backup::{REINITIALIZE, REPLACE_CAS};
+use api::backup::{Backup, REINITIALIZE, REPLACE_CAS, SKIP_SNAPSHOT};
 use api::hosted::former_service_annotations;
 use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
@@ -54,7 +54,7 @@ pub struct Observed {
     pub source: Source,
     /// Its annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
-    /// Its annotations that confirm a restore or new CAs, or turn off the endpoint check.
+    /// Its annotations that confirm a restore or new CAs, or skip a Snapshot or the endpoint check.
     pub confirmations: BTreeMap<String, String>,
     /// Its status as written before: once initialized, it stays so.
     pub status: K0smotronControlPlaneStatus,
@@ -161,6 +161,10 @@ pub struct HostedFacts {
     pub go: Option<Box<GoFacts>>,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
     pub auto_delete: (bool, bool),
+    /// Its `spec.backup`.
+    pub backup: Option<Backup>,
+    /// Its annotation that skips a Snapshot.
+    pub skipped_snapshot: Option<String>,
     /// `spec.replicas`, if it is not that of this control plane.
     pub other_replicas: Option<i32>,
     /// Its status does not answer the hibernation or restore that this control plane asks for yet.
@@ -207,6 +211,8 @@ pub(super) async fn observe(
                     && entry.owners().iter().all(|it| it.kind != KIND && it.controller != Some(true)),
                 go: GoFacts::of(&entry.fact, object),
                 auto_delete: auto_delete(&entry.fact.spec),
+                backup: entry.fact.spec.backup.clone(),
+                skipped_snapshot: entry.annotation(SKIP_SNAPSHOT).map(str::to_owned),
                 other_replicas: Some(entry.fact.spec.effective_replicas())
                     .filter(|it| *it != object.spec.effective_replicas()),
                 is_behind: entry.fact.status.as_ref().and_then(|it| it.observed_generation)
@@ -245,7 +251,7 @@ pub(super) async fn observe(
         former_service: former_service_annotations(object.annotations()),
         status: object.status.clone().unwrap_or_default(),
         cluster,
-        confirmations: [REINITIALIZE, REPLACE_CAS, api::health::CHECK_ENDPOINT]
+        confirmations: [REINITIALIZE, REPLACE_CAS, SKIP_SNAPSHOT, api::health::CHECK_ENDPOINT]
             .into_iter()
             .filter_map(|key| Some((key.to_owned(), object.annotations().get(key)?.clone())))
             .collect(),

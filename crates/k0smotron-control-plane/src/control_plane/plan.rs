@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
-use super::{from_go, objects, ranges, status};
+use super::{before, from_go, objects, ranges, status};
 
 /// Reasons of `Reconciled` that a healthy cluster has for a while, when it is created or gets another host name.
 const PASSING: [cluster_api::Reason; 4] = [
@@ -60,13 +60,12 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
             events.extend(ranges::warnings(observed));
             declare(observed, &mut events)
         }
+        Step::WaitForHostedGone | Step::WaitForFormerHosted => Vec::from_iter(before::pass_on(observed)),
         Step::WaitForWorkers { .. }
-        | Step::WaitForHostedGone
         | Step::WaitForCluster
         | Step::RejectForeign
         | Step::WaitForRestore
-        | Step::LeaveAlone
-        | Step::WaitForFormerHosted => Vec::new(),
+        | Step::LeaveAlone => Vec::new(),
     };
     // A deletion with `--cascade=orphan` removes owners too, and the cache may not show it yet.
     let takes_back = step == Step::Declare && observed.hosted.as_ref().is_some_and(|hosted| !hosted.ours);
@@ -110,7 +109,7 @@ fn delete_hosted(observed: &Observed) -> Vec<Effect> {
     }
     let differs = patch != json!({});
     let patch = differs.then(|| Effect::Patch { what: what.clone(), guard: Guard::Uid(uid.clone()), patch });
-    patch.into_iter().chain([Effect::Delete { what, uid }]).collect()
+    patch.into_iter().chain(before::pass_on(observed)).chain([Effect::Delete { what, uid }]).collect()
 }
 
 /// The finalizer first, then the `k0smotron.io` Cluster.

@@ -17,7 +17,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::{infrastructure, ranges, recovery};
+use super::{before, infrastructure, ranges, recovery};
 
 impl Step {
     /// The reason of the condition that reports it. Its name is also that of the step in logs and metrics.
@@ -46,14 +46,20 @@ impl Step {
                  annotation k0smotron.io/delete-without-workers: \"true\" skips this"
             ),
             Self::DeleteHosted => format!("Deleting k0smotron.io Cluster {cluster}"),
-            Self::WaitForHostedGone => format!("Waiting for k0smotron.io Cluster {cluster} to be deleted"),
+            Self::WaitForHostedGone => format!(
+                "Waiting for k0smotron.io Cluster {cluster} to be deleted{}",
+                before::detail(observed)
+            ),
             Self::WaitForCluster => "Waiting for a Cluster that refers to this control plane".into(),
             Self::RejectForeign => format!(
                 "k0smotron.io Cluster {cluster} exists and does not belong to this control plane; \
                  create the Cluster API Cluster with another name"
             ),
             Self::WaitForFormerHosted => {
-                format!("Waiting for the former k0smotron.io Cluster {cluster} to be deleted")
+                format!(
+                    "Waiting for the former k0smotron.io Cluster {cluster} to be deleted{}",
+                    before::detail(observed)
+                )
             }
             Self::WaitForRestore => format!(
                 "Waiting for k0smotron.io Cluster {cluster} to be restored; to create a new one instead, remove the \

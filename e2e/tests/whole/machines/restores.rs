@@ -107,7 +107,7 @@ fn with_sqlite(spec: &mut Value) {
 }
 
 /// Only the hosts that are in the pool from the start take a snapshot.
-async fn pool_for_jobs(run: &TestRun, hosts: usize) -> Result<Pool> {
+pub(super) async fn pool_for_jobs(run: &TestRun, hosts: usize) -> Result<Pool> {
     let pool = OnMachines::pool_with_images(run, hosts, &[&run.bed.k0s]).await?;
     for image in [testbed::cluster_api::manager_image(&e2e::repo::manager()?)?, e2e::images::etcd()?] {
         for host in pool.hosts.iter().take(4) {

@@ -53,3 +53,28 @@ fn h_56_a_deletion_with_cascade_orphan_leaves_the_hosted_cluster() {
     observed.orphans = true;
     assert_eq!(plan(&observed).effects, vec![Effect::RemoveFinalizer]);
 }
+
+#[test]
+fn h123_a_deletion_that_waits_for_its_snapshot_follows_the_control_plane_and_is_shown_there() {
+    let backup = |s3| {
+        serde_json::from_value(json!({"before": ["Deletion"], "encryptionSecretName": "key", "s3": s3}))
+            .unwrap()
+    };
+    let mut observed = Observed { deleting: true, ..serving() };
+    observed.spec.backup = backup(json!({"bucket": "b", "secretName": "s3", "endpoint": "typo.test"}));
+    assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }, Effect::Delete { .. }]));
+    let hosted = observed.hosted.as_mut().unwrap();
+    (hosted.deleting, hosted.backup) = (true, observed.spec.backup.clone());
+    let failed = json!({"type": "Deleting", "status": "True", "reason": "SnapshotFailed", "message": "no such host", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    hosted.status.conditions.push(serde_json::from_value(failed).unwrap());
+    let waiting = plan(&observed);
+    assert!(waiting.effects.is_empty() && waiting.message.ends_with(": no such host"));
+
+    observed.spec.backup = backup(json!({"bucket": "s3://invalid", "secretName": "s3"}));
+    assert_eq!(plan(&observed).effects, []);
+    observed.spec.backup = backup(json!({"bucket": "b", "secretName": "s3"}));
+    observed.confirmations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
+    let [Effect::Patch { patch, .. }] = &plan(&observed).effects[..] else { panic!("nothing is passed on") };
+    assert_eq!(patch["spec"]["backup"]["s3"], json!({"bucket": "b", "secretName": "s3", "endpoint": null}));
+    assert_eq!(patch["metadata"]["annotations"], json!({"k0smotron.io/skip-snapshot": "deletion"}));
+}

@@ -1,0 +1,88 @@
+//! When a minor upgrade or a deletion waits for the Snapshot that `spec.backup.before` asks for (C-94, C-95).
+
+use api::control_plane::UpdateStrategy;
+use api::reasons::k0s_control_plane::{events::DELETED_WITHOUT_SNAPSHOT, reconciled};
+use cluster_api::Reason;
+use cluster_api::names::FINALIZER_ORPHAN;
+use jiff::SignedDuration;
+use k0s::Version;
+use kube::ResourceExt as _;
+use reconcile::Event;
+use snapshot_access::before::{Gate, Occasion, RECENT, Wait};
+
+use crate::model::Observed;
+use crate::model::recovery::Phase;
+
+/// The reasons of a step that waits for a Snapshot.
+pub const REASONS: [Reason; 2] = [reconciled::TAKING_SNAPSHOT, reconciled::SNAPSHOT_FAILED];
+/// A rollout that deletes first has no Machine of the new version until a drain has ended. Its Snapshot lasts that long.
+const LONGEST_DRAIN: SignedDuration = SignedDuration::from_hours(24);
+
+fn gate(observed: &Observed) -> Gate<'_> {
+    let object = &observed.object;
+    Gate {
+        namespace: observed.namespace(),
+        cluster: observed.cluster_name(),
+        backup: object.spec.backup.as_ref().filter(|_| observed.is_initialized()),
+        annotations: object.annotations(),
+        created: object.creation_timestamp().map(|time| time.0),
+        facts: &observed.before,
+        now: observed.now,
+    }
+}
+
+/// An upgrade has begun once a Machine has the new minor version. A restore starts from a Snapshot anyway.
+fn upgrade(observed: &Observed) -> Option<Wait> {
+    let minor = |version: &Version| (version.major(), version.minor());
+    let (spec, to) = (&observed.object.spec, minor(&observed.desired.as_ref()?.version));
+    let machines = observed.machines.iter().filter(|it| !it.is_released());
+    let newest = machines.flat_map(|it| [it.version(), observed.running_version(it)]).flatten().max()?;
+    let is_restoring = observed.recovery.record.run_in(Phase::Checked).is_some();
+    if minor(&newest) >= to || observed.joined().next().is_none() || is_restoring {
+        return None;
+    }
+    let staying = observed.machines.iter().filter(|it| !it.object.is_deleting()).count();
+    let has_deleted_first = spec.update_strategy == Some(UpdateStrategy::RecreateDeleteFirst)
+        && i32::try_from(staying + 1) == Ok(spec.effective_replicas());
+    gate(observed).upgrade(Occasion::K0s(to.0, to.1), if has_deleted_first { LONGEST_DRAIN } else { RECENT })
+}
+
+/// A deletion needs a controller to read, and in the foreground garbage collection deletes all Machines at once.
+fn deletion(observed: &Observed) -> Option<Wait> {
+    let is_possible = observed.cluster.is_some() && observed.joined().any(|it| !it.object.is_deleting());
+    gate(observed).deletion().filter(|_| is_possible)
+}
+
+fn as_obstacle(wait: Wait) -> (Reason, String) {
+    (wait.reason(reconciled::TAKING_SNAPSHOT, reconciled::SNAPSHOT_FAILED), wait.message)
+}
+
+/// Why no controller may get the desired version yet.
+pub fn upgrade_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+    upgrade(observed).map(as_obstacle)
+}
+
+/// Why the controllers may not be deleted yet.
+pub fn deletion_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+    deletion(observed).map(as_obstacle)
+}
+
+/// The Snapshot that is due with a step of this reason. That of a deleted Cluster begins while its workers are still
+/// there, because they may carry the tunnel or a webhook that its Job needs.
+pub fn due(observed: &Observed, reason: Reason) -> Option<Wait> {
+    let cluster_ends = observed.cluster.as_ref().is_some_and(|it| it.metadata.deletion_timestamp.is_some());
+    if observed.is_paused() || (!cluster_ends && !REASONS.contains(&reason)) {
+        None
+    } else if cluster_ends || observed.is_deleting() {
+        deletion(observed)
+    } else {
+        upgrade(observed)
+    }
+}
+
+/// The warning for the last step of a deletion whose Snapshot could not be taken.
+pub fn missed(observed: &Observed) -> Option<Event> {
+    let orphans = observed.object.finalizers().iter().any(|it| it == FINALIZER_ORPHAN);
+    let lacking = gate(observed).deletion().filter(|_| !orphans);
+    lacking.map(|_| Event::warning(DELETED_WITHOUT_SNAPSHOT, DELETED_WITHOUT_SNAPSHOT.meaning))
+}

@@ -1,0 +1,102 @@
+//! When a minor upgrade or a deletion waits for the Snapshot that `spec.backup.before` asks for (H-121, H-122).
+
+use api::reasons::cluster::control_plane_up_to_date as up_to_date;
+use api::snapshot::Database;
+use cluster_api::Reason;
+use jiff::SignedDuration;
+use snapshot_access::before::{Gate, Occasion, RECENT, Wait};
+
+use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::facts::main_container;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::template::Template;
+use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::pods::window;
+
+/// The Snapshot begins this long before the rollout window opens, so that it does not use up a short one.
+const AHEAD_OF_WINDOW: SignedDuration = SignedDuration::from_mins(5);
+
+/// An upgrade that does not begin yet.
+pub struct HeldUpgrade {
+    /// The StatefulSets that keep their pod templates.
+    pub sets: Vec<Set>,
+    /// The reason of the condition `ControlPlaneUpToDate`.
+    pub reason: Reason,
+    pub wait: Wait,
+}
+
+fn gate(seen: &Observed) -> Gate<'_> {
+    Gate {
+        namespace: &seen.origin.namespace,
+        cluster: &seen.origin.name,
+        backup: seen.spec.backup.as_ref().filter(|_| seen.has_served()),
+        annotations: &seen.origin.annotations,
+        created: seen.created,
+        facts: &seen.recovery.before,
+        now: seen.now,
+    }
+}
+
+/// Judges the templates that the StatefulSets would get now, so that no Snapshot is taken for an upgrade that something
+/// else holds back. A restore starts from a Snapshot anyway.
+pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Option<HeldUpgrade> {
+    let gate = gate(seen);
+    let raised =
+        templates.into_iter().filter_map(|(set, template)| Some((set, raises(seen, set, template?)?)));
+    let (sets, occasions): (Vec<_>, Vec<_>) = raised.unzip();
+    let occasion =
+        *occasions.first().filter(|it| gate.is_wanted(**it) && seen.data_phase() == DataPhase::Serving)?;
+    let mut wait = gate.upgrade(occasion, RECENT);
+    // Any pod that is evicted would start the upgrade, so the template waits for the window too.
+    if let Some(opening) = window::closed_until(&seen.spec, seen.now).filter(|_| seen.control_plane.is_some())
+    {
+        let start = opening.checked_sub(AHEAD_OF_WINDOW).ok().filter(|start| *start > seen.now);
+        if start.is_some() || wait.is_none() {
+            let message =
+                format!("{occasion} begins after a Snapshot, when spec.rollout.window opens at {opening}");
+            let wait = Wait { has_failed: false, message, request: None, again: start.or(Some(opening)) };
+            return Some(HeldUpgrade { sets, reason: up_to_date::OUTSIDE_WINDOW, wait });
+        }
+    }
+    if let Some(wait) = wait.as_mut().filter(|_| seen.control_plane.is_none()) {
+        wait.message.push_str("; the StatefulSet is missing, so to serve meanwhile, set spec.version back");
+    }
+    let wait = wait?;
+    let reason = wait.reason(up_to_date::TAKING_SNAPSHOT, up_to_date::SNAPSHOT_FAILED);
+    Some(HeldUpgrade { sets, reason, wait })
+}
+
+/// The upgrade that begins with this template.
+fn raises(seen: &Observed, set: Set, template: &Template) -> Option<Occasion> {
+    let to = minor(main_container(&template.body["spec"])["image"].as_str()?)?;
+    let from = if let Some(live) = set.of(seen) {
+        minor(&live.fact.image()?)?
+    } else {
+        let served = seen.status.version.as_ref().filter(|_| set == Set::ControlPlane)?;
+        served.parse::<k0s::Version>().ok().map(|version| (version.major(), version.minor()))?
+    };
+    (from < to).then_some(if set == Set::Etcd {
+        Occasion::Etcd(to.0, to.1)
+    } else {
+        Occasion::K0s(to.0, to.1)
+    })
+}
+
+/// The Snapshot that a deletion lacks. After a hibernation and during a restore, a Snapshot has every write already.
+pub fn lacking_at_deletion(seen: &Observed) -> Option<Wait> {
+    let last = seen.data_record().and_then(|it| it.final_snapshot.as_ref()).filter(|_| seen.pods.is_empty());
+    let mut stored = seen.recovery.before.snapshots.iter().filter(|it| it.spec.stored.is_some());
+    let is_saved = last.is_some_and(|name| stored.any(|it| it.metadata.name.as_ref() == Some(name)))
+        || matches!(seen.data_phase(), DataPhase::Replacing | DataPhase::Starting);
+    gate(seen).deletion().filter(|_| seen.has_finalizer && !seen.orphans() && !is_saved)
+}
+
+/// The same, if it can still be taken. In the foreground, garbage collection deletes StatefulSets and CAs at once.
+pub fn deletion(seen: &Observed) -> Option<Wait> {
+    let database =
+        if seen.spec.backup_source() == Ok(Database::Etcd) { Set::Etcd } else { Set::ControlPlane };
+    let stays = database.of(seen).is_some_and(|set| !set.deleting)
+        && seen.other_finalizers.iter().all(|it| it != "foregroundDeletion");
+    lacking_at_deletion(seen).filter(|_| stays)
+}

@@ -1,0 +1,43 @@
+//! Deletions whose Snapshot cannot be taken (H-122). The simulation has those that take one.
+
+use super::world::{effects, serving};
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+fn deleted() -> Observed {
+    let spec = "backup: {before: [Deletion], encryptionSecretName: key, s3: {bucket: b, secretName: s3}}";
+    Observed { deleting: true, ..serving(spec) }
+}
+
+#[test]
+fn h122_a_deletion_waits_only_while_a_snapshot_is_possible_and_would_save_something() {
+    let waiting = plan(&deleted());
+    assert!(waiting.step == "TakingSnapshot" && waiting.effects.is_empty(), "{:?}", effects(&waiting));
+    assert_eq!(waiting.independent.len(), 1);
+    let changes: [fn(&mut Observed); _] = [
+        |seen| seen.recovery.before.namespace_ends = true,
+        |seen| seen.other_finalizers.push("foregroundDeletion".into()),
+        |seen| seen.other_finalizers.push("orphan".into()),
+        |seen| seen.etcd = None,
+        |seen| seen.has_finalizer = false,
+        |seen| seen.spec.backup.as_mut().unwrap().before.clear(),
+        |seen| {
+            (seen.pods, seen.secrets, seen.status.version) = (Vec::new(), Vec::new(), None);
+            seen.origin.annotations.clear();
+        },
+    ];
+    for (number, change) in changes.iter().enumerate() {
+        let mut seen = deleted();
+        change(&mut seen);
+        assert_eq!(plan(&seen).step, "Delete", "case {number}");
+    }
+}
+
+#[test]
+fn h122_a_deletion_that_has_missed_its_snapshot_says_so() {
+    let warns = |seen: &Observed| plan(seen).events.iter().any(|it| it.reason == "DeletedWithoutSnapshot");
+    let mut seen = Observed { control_plane: None, etcd: None, ..deleted() };
+    assert!(warns(&seen));
+    seen.origin.annotations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
+    assert!(!warns(&seen));
+}
