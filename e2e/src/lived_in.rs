@@ -85,6 +85,9 @@ pub fn furnish_machines(spec: &mut Value) {
     ]);
 }
 
+/// Label of objects that only fill a database. No census reads them.
+pub const BALLAST: &str = "example.com/ballast";
+
 /// Every object of a cluster.
 pub struct Census {
     version: String,
@@ -236,8 +239,8 @@ async fn count(client: &Client) -> Result<BTreeMap<String, Value>> {
         if !can.supports_operation("watch") {
             continue;
         }
-        for mut object in
-            Api::<DynamicObject>::all_with(client.clone(), &kind).list(&ListParams::default()).await?
+        let without_ballast = ListParams::default().labels(&format!("!{BALLAST}"));
+        for mut object in Api::<DynamicObject>::all_with(client.clone(), &kind).list(&without_ballast).await?
         {
             let meta = &mut object.metadata;
             (meta.resource_version, meta.managed_fields, meta.generation) = (None, None, None);

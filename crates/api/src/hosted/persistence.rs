@@ -1,6 +1,7 @@
 //! The data volume of control plane pods, and additional volumes.
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Volume};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _, ser::Error as _};
 use serde_json::{Map, Value};
@@ -21,6 +22,10 @@ pub struct Persistence {
     /// Template for the PVC of each pod, for type `pvc`. Its name defaults to `kmc-<name>`.
     #[serde(default, deserialize_with = "decode::pvc", skip_serializing_if = "Option::is_none")]
     pub persistent_volume_claim: Option<PersistentVolumeClaim>,
+    /// Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+    /// storage class must allow expansion. Has no effect with other storage.
+    #[serde(default, deserialize_with = "decode::quantity", skip_serializing_if = "Option::is_none")]
+    pub max_size: Option<Quantity>,
     /// Whether the PVCs are deleted together with this object. Default false: they stay.
     #[serde(rename = "autoDeletePVCs", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]

@@ -116,6 +116,10 @@ pub struct VolumeRequest {
     #[serde(default, deserialize_with = "decode::quantity", skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "1Gi"))]
     pub size: Option<Quantity>,
+    /// Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+    /// Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+    #[serde(default, deserialize_with = "decode::quantity", skip_serializing_if = "Option::is_none")]
+    pub max_size: Option<Quantity>,
 }
 
 /// Regular defragmentation of etcd.

@@ -14,6 +14,7 @@ pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     let window = spec.rollout.as_ref().and_then(|rollout| Some(rollout.window.as_ref()?.openings()));
     let schedules = [spec.defragmentation_times().filter(|_| backend == Backend::Members), window];
     let mut errors: Vec<_> = schedules.into_iter().filter_map(|it| it?.err()).collect();
+    errors.extend(spec.max_size_errors());
     let mut error =
         |path: &str, value: &str, remedy: &str| errors.push(ValidationError::new(path, value, remedy));
     if let Some((_, rule)) = spec.defragmentation().filter(|_| backend == Backend::Members)

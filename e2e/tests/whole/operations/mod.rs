@@ -1,8 +1,10 @@
 //! Operations that overlap on hosted control planes without nodes: known recipes, and random rounds.
 
+mod disks;
 mod full_etcd;
 pub mod overlaps;
 mod rounds;
+pub mod self_growth;
 pub mod soak;
 mod state;
 mod subject;

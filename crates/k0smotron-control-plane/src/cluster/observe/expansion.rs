@@ -21,7 +21,7 @@ impl Reader<'_> {
         let mut refused = Vec::new();
         for growth in growth::of(seen, &wanted) {
             let message = match growth.stage() {
-                Stage::Requesting => refused_request(&growth, self.reconcile).await?,
+                Stage::Requesting => refused_request(seen, &growth, self.reconcile).await?,
                 Stage::ReplacingStatefulSet => match self.foreign_record(seen, &growth.set().name).await? {
                     None => refused_successor(&growth, &wanted, self.reconcile).await?,
                     message => message,
@@ -49,6 +49,7 @@ impl Reader<'_> {
 /// Tries the request of each PVC that is about to get one. The API server checks storage class, quotas and limits, so
 /// the manager needs no right to read those.
 async fn refused_request(
+    seen: &Observed,
     growth: &Growth<'_>,
     reconcile: &Reconcile<HostedCluster>,
 ) -> anyhow::Result<Option<String>> {
@@ -61,10 +62,16 @@ async fn refused_request(
                 class => format!("of storage class {class}"),
             };
             let (field, size, name) = (growth.size.field, &growth.size.wanted, &claim.name);
-            return Ok(Some(format!(
-                "{field}: {size:?}: PVC {name} {class} cannot grow: {}; allow that, or set it back to {:?}",
-                status.message, claim.fact.capacity
-            )));
+            let why = &status.message;
+            return Ok(Some(match seen.spec.max_volume_size().filter(|_| growth.size.is_self_grown) {
+                Some((field, _)) => format!(
+                    "the database needs {size}, but PVC {name} {class} cannot grow: {why}; allow that, or remove {field}"
+                ),
+                None => format!(
+                    "{field}: {size:?}: PVC {name} {class} cannot grow: {why}; allow that, or set it back to {:?}",
+                    claim.fact.capacity
+                ),
+            }));
         }
     }
     Ok(None)

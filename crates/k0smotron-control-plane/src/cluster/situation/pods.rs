@@ -13,7 +13,7 @@ use crate::cluster::rules::permits::{Disruption, Set, Urgency};
 use crate::cluster::rules::pods::rollout::{Expiry, Restart, Rollout};
 use crate::cluster::rules::pods::{hibernation, surge, window};
 use crate::cluster::rules::rotation;
-use crate::cluster::rules::storage::{database_in_pod, deleted, loss::Loss};
+use crate::cluster::rules::storage::{database_in_pod, deleted, growth::Stage, loss::Loss, self_growth};
 
 impl Situation<'_> {
     pub(super) fn derive_mode(&self) -> Mode {
@@ -63,7 +63,7 @@ impl Situation<'_> {
             // Pods that the StatefulSet is about to remove need no restart, and those that it would not create again get none.
             let end = dead::blocked_from(seen).unwrap_or(i32::MAX).min(self.replicas);
             pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
-            (self.control_plane_rollout(&pods), Urgency::Routine)
+            (self.control_plane_rollout(&pods), self.urgency(set))
         };
         let next = rollout.as_ref().map_or(Restart::Nothing, Rollout::next);
         match next {
@@ -92,7 +92,21 @@ impl Situation<'_> {
 
     /// A full etcd needs a restart to use more space.
     pub(in crate::cluster) fn etcd_urgency(&self) -> Urgency {
-        if self.seen.space.usage.is_some_and(|it| it.is_full) { Urgency::Urgent } else { Urgency::Routine }
+        if self.seen.space.usage.is_some_and(|it| it.is_full) {
+            Urgency::Urgent
+        } else {
+            self.urgency(Set::Etcd)
+        }
+    }
+
+    /// A database whose volumes grow by themselves gets the space before it is full (H-129).
+    fn urgency(&self, set: Set) -> Urgency {
+        let is_replaced = set == Set::Etcd
+            && self.growths.first().is_some_and(|it| {
+                it.stage() == Stage::ReplacingStatefulSet && it.set().name == self.wanted.names.etcd()
+            });
+        let cannot_wait = self_growth::cannot_wait(self.seen, set, &self.remounts, is_replaced);
+        if cannot_wait { Urgency::Urgent } else { Urgency::Routine }
     }
 
     /// Whether it is about to restart or not back yet.
@@ -122,8 +136,9 @@ impl Situation<'_> {
             last: None,
             parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.seen.now)
-                .filter(|_| !surge::has_begun(self.seen)),
+            closed_until: window::closed_until(self.wanted.spec, self.seen.now).filter(|_| {
+                !surge::has_begun(self.seen) && self.urgency(Set::ControlPlane) == Urgency::Routine
+            }),
             now: self.seen.now,
         })
     }

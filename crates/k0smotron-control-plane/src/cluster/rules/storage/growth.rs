@@ -13,6 +13,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::claims::claims_of;
+use super::self_growth;
 use super::volumes::{Size, sizes};
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
@@ -30,6 +31,8 @@ pub struct Growth<'a> {
     pub size: Size<'a>,
     /// The PVCs whose volumes are smaller.
     small: Vec<&'a Seen<ClaimFact>>,
+    /// How long the kubelet gets.
+    patience: SignedDuration,
 }
 
 /// What a growth waits for, in the order of the steps.
@@ -60,7 +63,10 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
             claim.fact.phase == "Bound" && !claim.deleting && is_less(has, &size.wanted)
         };
         let small: Vec<_> = claims_of(seen, &size.template, &size.set.name).filter(too_small).collect();
-        (!small.is_empty() || size.differs()).then_some(Growth { size, small })
+        // Members restart for their quota anyway, and may be full before the kubelet has had its time.
+        let hurries = size.set.name == wanted.names.etcd() && self_growth::is_pressing(seen);
+        let patience = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
+        (!small.is_empty() || size.differs()).then_some(Growth { size, small, patience })
     };
     let mut all: Vec<_> = sizes(seen, wanted)
         .into_iter()
@@ -127,7 +133,7 @@ impl<'a> Growth<'a> {
     pub fn restarts(&self) -> BTreeMap<String, Timestamp> {
         let restart = |claim: &&Seen<ClaimFact>| {
             let pod = format!("{}-{}", self.set().name, claim.ordinal()?);
-            Some((pod, claim.fact.file_system_pending?.checked_add(KUBELET_TIMEOUT).ok()?))
+            Some((pod, claim.fact.file_system_pending?.checked_add(self.patience).ok()?))
         };
         self.small.iter().filter_map(restart).collect()
     }

@@ -5,7 +5,7 @@ use api::reasons::cluster::storage_available::{self, ALMOST_FULL, FULL};
 use cluster_api::{Reason, conditions};
 use jiff::{SignedDuration, Timestamp};
 
-use super::database_in_pod;
+use super::{database_in_pod, self_growth};
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::members::Database;
@@ -21,6 +21,10 @@ const LOG: u64 = 448 << 20;
 const DEFAULT_QUOTA: u64 = 2 << 30;
 /// Room beside sqlite, for its journal and for the binaries that k0s unpacks.
 const BESIDE_SQLITE: u64 = 576 << 20;
+/// Room for the log of an etcd that derives its quota, as in `objects/etcd_quota.rs`.
+const FITTED_LOG: u64 = 256 << 20;
+/// The bytes per second with which a database that grows by itself cannot fill up between two measurements.
+const FASTEST_GROWTH: u64 = 4 << 20;
 
 /// Whether etcd derives its quota from its volume. Only a cluster that starts nearly empty does, because existing data may
 /// exceed that quota. Before 3.6, etcd would not tell its quota.
@@ -41,7 +45,25 @@ fn starts_from_little(seen: &Observed) -> Option<bool> {
         Some(record) => u64::try_from(seen.stored(record.snapshot.as_ref()?)?.size).ok()?,
         None => seen.space.usage?.size,
     };
-    Some(size <= quantity::bytes(&seen.spec.etcd_volume().0.0)? / 8)
+    let volume = quantity::bytes(&self_growth::size(seen).unwrap_or_else(|| seen.spec.etcd_volume().0.0))?;
+    Some(size <= volume / 8 || (seen.spec.max_volume_size().is_some() && volume_for(seen, size) <= volume))
+}
+
+/// The smallest volume on which a database of this size has used half of its space.
+pub fn volume_for(seen: &Observed, size: u64) -> u64 {
+    let limit = size.saturating_mul(2);
+    if seen.storage().runs_etcd() {
+        limit.saturating_mul(3).saturating_add(FITTED_LOG)
+    } else {
+        limit.saturating_add(BESIDE_SQLITE).min(limit.saturating_mul(4))
+    }
+}
+
+/// The volume beyond which etcd's quota does not rise. It leaves a gibibyte for the log and the file system.
+pub fn largest_useful_volume(seen: &Observed) -> u64 {
+    let quota = own_quota(seen).and_then(|text| text.parse::<u64>().ok()).filter(|quota| *quota > 0);
+    let of_etcd = quota.unwrap_or(DEFAULT_QUOTA).saturating_mul(3).saturating_add(1 << 30);
+    if seen.storage().runs_etcd() { of_etcd } else { u64::MAX }
 }
 
 /// The value of `--quota-backend-bytes` in the spec.
@@ -50,7 +72,8 @@ pub fn own_quota(seen: &Observed) -> Option<&str> {
     flags.into_iter().rfind(|flag| flag.name == "--quota-backend-bytes")?.value
 }
 
-fn is_fitted(seen: &Observed) -> bool {
+/// Whether the quota of a running etcd follows its volume.
+pub fn is_fitted(seen: &Observed) -> bool {
     fits_quota(seen) && own_quota(seen).is_none()
 }
 
@@ -112,9 +135,11 @@ pub fn is_outdated(seen: &Observed) -> bool {
 pub fn next_measurement(seen: &Observed, usage: Option<Usage>) -> Option<Timestamp> {
     let before = seen.space.usage.map_or(0, |it| it.size);
     let is_urgent = usage.is_some_and(|it| it.is_tight() || it.size.saturating_sub(before) > it.limit / 50);
-    let seconds = if is_urgent { 6 } else { 60 };
     let is_cheap = seen.hosting == Hosting::Here && seen.storage().runs_etcd();
-    seen.now.checked_add(SignedDuration::from_secs(if is_cheap { seconds } else { seconds * 5 })).ok()
+    let (fast, slow) = if is_cheap { (6, 60) } else { (30, 300) };
+    let left = usage.filter(|_| self_growth::can_go_on(seen)).map(|it| it.limit.saturating_sub(it.size));
+    let usual = left.map_or(slow, |left| (left / FASTEST_GROWTH).clamp(fast, slow));
+    seen.now.checked_add(std::time::Duration::from_secs(if is_urgent { fast } else { usual })).ok()
 }
 
 /// Whether etcd is defragmented now, whatever `defragJob` says.
@@ -125,10 +150,12 @@ pub fn needs_relief(seen: &Observed) -> bool {
 }
 
 /// etcd reads its quota at its start. A StatefulSet is replaced when its volumes have grown, so pods that are older than
-/// it restart, once they need the space.
+/// it restart, once they need the space. Volumes that grow by themselves have grown because it is needed.
 pub fn restarts(seen: &Observed) -> impl Iterator<Item = (String, Timestamp)> {
-    let helps = seen.space.usage.is_some_and(|it| it.is_near_its_limit() && !it.is_limited_by_quota)
-        && is_fitted(seen);
+    let is_short = |it: Usage| {
+        it.is_near_its_limit() || (seen.spec.max_volume_size().is_some() && it.size > it.limit / 2)
+    };
+    let helps = seen.space.usage.is_some_and(|it| is_short(it) && !it.is_limited_by_quota) && is_fitted(seen);
     let grown = seen.etcd.as_ref().filter(|_| helps).and_then(|set| set.created);
     seen.etcd_pods.iter().filter_map(move |pod| Some((pod.name.clone(), grown?)))
 }
@@ -145,13 +172,6 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
             "etcd has room again, and refuses writes until the manager has ended its alarm".into(),
         ));
     }
-    let field = if !seen.storage().runs_etcd() {
-        "the request in spec.persistence.persistentVolumeClaim"
-    } else if usage.is_limited_by_quota {
-        "--quota-backend-bytes in spec.storage.etcd.args, up to a third of the volume"
-    } else {
-        "spec.storage.etcd.persistence.size"
-    };
     let also = if !seen.storage().runs_etcd() {
         "; in sqlite, deleting an object takes more space at first"
     } else if !is_fitted(seen) && seen.spec.defragmentation().is_none() {
@@ -165,5 +185,30 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
         (ALMOST_FULL, "has used over 70% of")
     };
     let limit = usage.limit >> 20;
-    usage.is_tight().then(|| (reason, format!("the database {state} its {limit} MiB; raise {field}{also}")))
+    usage
+        .is_tight()
+        .then(|| (reason, format!("the database {state} its {limit} MiB; {}{also}", remedy(seen, usage))))
+}
+
+fn remedy(seen: &Observed, usage: Usage) -> String {
+    let awaits_restart =
+        || restarts(seen).zip(&seen.etcd_pods).any(|((_, grown), pod)| pod.created < Some(grown));
+    let field = match seen.spec.max_volume_size() {
+        _ if usage.is_limited_by_quota => {
+            "--quota-backend-bytes in spec.storage.etcd.args, up to a third of the volume"
+        }
+        Some(_) if !seen.refused_expansions.is_empty() => {
+            return "its volumes cannot grow; remove the cause in the condition Reconciled".to_owned();
+        }
+        Some(_)
+            if self_growth::can_go_on(seen) || seen.status.volume_resize.is_some() || awaits_restart() =>
+        {
+            return "it is getting more space; if that does not end, see the condition ControlPlaneUpToDate"
+                .to_owned();
+        }
+        Some((field, _)) => field,
+        None if seen.storage().runs_etcd() => "spec.storage.etcd.persistence.size",
+        None => "the request in spec.persistence.persistentVolumeClaim",
+    };
+    format!("raise {field}")
 }

@@ -3,13 +3,13 @@
 //! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
 //! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
 
-use api::defaults::VOLUME_SIZE;
+use api::defaults::{Backend, VOLUME_SIZE};
 use cluster_api::ValidationError;
 use kube::api::DynamicObject;
 use serde_json::Value;
 
 use super::claims::claims_of;
-use super::database_in_pod;
+use super::{database_in_pod, self_growth};
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
@@ -32,10 +32,12 @@ pub struct Size<'a> {
     pub template: String,
     /// The size in that template.
     live: String,
-    /// The size in the spec.
+    /// The size in the spec, or the larger one to which the volumes grow by themselves.
     pub wanted: String,
-    /// Its path in the spec.
+    /// The path of the size in the spec.
     pub field: &'static str,
+    /// `wanted` is not the size in the spec.
+    pub(in crate::cluster) is_self_grown: bool,
 }
 
 impl Size<'_> {
@@ -72,7 +74,7 @@ impl Size<'_> {
 
     /// Tells that volumes are, or are about to be, larger than this.
     fn note(&self, seen: &Observed) -> Option<String> {
-        let (field, wanted) = (self.field, &self.wanted);
+        let (field, wanted) = (if self.is_self_grown { "the grown size" } else { self.field }, &self.wanted);
         if self.shrinks(seen) {
             return Some(format!(
                 "{field} is {wanted}, but volumes cannot shrink, so they keep {}",
@@ -97,7 +99,8 @@ impl Size<'_> {
 /// The sizes that the spec sets, that of etcd first. Without one, volumes stay as they are.
 pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
     let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
-        let (set, size) = (set.as_ref()?, size?);
+        let (set, grown) = (set.as_ref()?, grown(seen, field == ETCD_SIZE_FIELD));
+        let size = grown.as_deref().or(size)?;
         let mut templates = set.fact.claim_templates().into_iter();
         let live = templates.find(|template| is_of_nats(wanted, template) == (field == NATS_SIZE_FIELD))?;
         let text = |path| Some(live.pointer(path)?.as_str()?.to_owned());
@@ -107,6 +110,7 @@ pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
             live: text(SIZE)?,
             wanted: canonical(size),
             field,
+            is_self_grown: grown.is_some(),
         })
     };
     let data = match &wanted.data {
@@ -117,6 +121,12 @@ pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
     let of_etcd = size(&seen.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
     let of_nats = size(&seen.control_plane, NATS_SIZE_FIELD, wanted.spec.own_nats_volume_size());
     [of_etcd, of_nats, size(&seen.control_plane, of_data, data)].into_iter().flatten().collect()
+}
+
+/// The size to which the volumes of etcd, or else those of the control plane, grow by themselves.
+fn grown(seen: &Observed, is_of_etcd: bool) -> Option<String> {
+    let has_database = if is_of_etcd { Backend::Members } else { Backend::Sqlite };
+    (seen.spec.backend() == has_database).then(|| self_growth::size(seen))?
 }
 
 fn is_of_nats(wanted: &Wanted<'_>, template: &Value) -> bool {
@@ -242,10 +252,15 @@ pub(crate) fn stateful_set(
     replicas: i32,
     template: &Template,
 ) -> DynamicObject {
-    let (live, new) = match part {
+    let (live, mut new) = match part {
         Part::Etcd => (seen.etcd.as_ref(), etcd::claims(wanted)),
         _ => (seen.control_plane.as_ref(), control_plane::claims(wanted)),
     };
     let build = if part == Part::Etcd { etcd::stateful_set } else { control_plane::stateful_set };
+    if let Some(request) = new.first_mut().and_then(|template| template.pointer_mut(SIZE))
+        && let Some(size) = grown(seen, part == Part::Etcd)
+    {
+        *request = size.into();
+    }
     go_template::inherit(live, build(wanted, replicas, &live_or_new(seen, wanted, live, new), template))
 }

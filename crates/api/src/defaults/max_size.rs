@@ -1,0 +1,117 @@
+//! The size up to which the volumes with the database grow by themselves (H-127).
+
+use cluster_api::ValidationError;
+
+use super::{Backend, PersistenceType, non_empty};
+use crate::hosted::HostedControlPlaneSpec;
+use crate::quantity::{bytes, is_less};
+
+const OF_ETCD: &str = "spec.storage.etcd.persistence.maxSize";
+const OF_NATS: &str = "spec.storage.nats.persistence.maxSize";
+const OF_SQLITE: &str = "spec.persistence.maxSize";
+
+impl HostedControlPlaneSpec {
+    /// Path and value of the `maxSize` that counts for this storage. As with `size`, 0 means unset.
+    pub fn max_volume_size(&self) -> Option<(&'static str, &str)> {
+        let is_on_a_mount =
+            self.mounts.iter().any(|it| std::path::Path::new(&it.path).starts_with("/var/lib/k0s/db"));
+        let counts = match self.backend() {
+            Backend::Members => OF_ETCD,
+            Backend::Sqlite if self.persistence_type() == PersistenceType::Claim && !is_on_a_mount => {
+                OF_SQLITE
+            }
+            _ => return None,
+        };
+        self.max_sizes().find(|(field, _)| *field == counts)
+    }
+
+    fn max_sizes(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let nats = self.storage.as_ref().and_then(|storage| storage.nats.as_ref());
+        let all = [
+            (OF_ETCD, self.etcd().and_then(|etcd| etcd.persistence.as_ref()?.max_size.as_ref())),
+            (OF_NATS, nats.and_then(|nats| nats.persistence.as_ref()?.max_size.as_ref())),
+            (OF_SQLITE, self.persistence.as_ref().and_then(|persistence| persistence.max_size.as_ref())),
+        ];
+        all.into_iter()
+            .filter_map(|(field, size)| Some((field, non_empty(Some(&size?.0)).filter(|it| *it != "0")?)))
+    }
+
+    /// A number without a unit is one of bytes, which nobody means.
+    pub(crate) fn max_size_errors(&self) -> impl Iterator<Item = ValidationError> {
+        let wrong = self.max_sizes().filter(|(_, size)| bytes(size).is_none_or(|size| size < 1 << 20));
+        wrong.map(|(field, size)| ValidationError::new(field, size, "must be a size such as 8Gi"))
+    }
+
+    /// Warnings for each `maxSize` that has no effect.
+    pub(crate) fn max_size_advice(&self) -> impl Iterator<Item = String> {
+        self.max_sizes().filter_map(|(field, max)| {
+            if self.max_volume_size() != Some((field, max)) {
+                return Some(format!(
+                    "{field}: has no effect, because only the volumes of etcd in pods, or a data volume of type pvc that holds \
+                     sqlite, grow by themselves; remove it"
+                ));
+            }
+            let size = if field == OF_ETCD {
+                self.etcd_volume().0
+            } else {
+                let claim = self.persistence.as_ref()?.persistent_volume_claim.as_ref()?.spec.as_ref()?;
+                claim.resources.as_ref()?.requests.as_ref()?.get("storage")?.clone()
+            };
+            (!is_less(&size.0, max))
+                .then(|| format!("{field}: has no effect, because the volumes have {} already; raise it", size.0))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn spec(spec: Value) -> HostedControlPlaneSpec {
+        serde_json::from_value(spec).unwrap()
+    }
+
+    fn of_etcd(max: &Value) -> Value {
+        json!({"storage": {"etcd": {"persistence": {"maxSize": max}}}})
+    }
+
+    fn of_sqlite(type_: &str, max: &str) -> Value {
+        let claim = json!({"spec": {"resources": {"requests": {"storage": "2Gi"}}}});
+        json!({"storage": {"type": "kine"}, "persistence": {"type": type_, "persistentVolumeClaim": claim, "maxSize": max}})
+    }
+
+    #[test]
+    fn h127_a_maximum_that_is_no_size_is_refused() {
+        for (max, errors) in
+            [(json!("8Gi"), 0), (json!(0), 0), (json!(8), 1), (json!("-1Gi"), 1), (json!("8GB"), 1)]
+        {
+            let found = cluster_api::Validate::errors(&spec(of_etcd(&max)));
+            assert_eq!(found.iter().filter(|error| error.path == OF_ETCD).count(), errors, "{max}");
+        }
+    }
+
+    #[test]
+    fn h127_a_maximum_without_effect_gets_a_warning() {
+        let mut on_a_mount = of_sqlite("pvc", "8Gi");
+        on_a_mount["mounts"] = json!([{"path": "/var/lib/k0s/db", "emptyDir": {}}]);
+        for (given, warning) in [
+            (of_etcd(&json!("8Gi")), None),
+            (of_sqlite("pvc", "8Gi"), None),
+            (of_etcd(&json!("1024Mi")), Some("have 1Gi already")),
+            (of_sqlite("pvc", "1Gi"), Some("have 2Gi already")),
+            (of_sqlite("emptyDir", "8Gi"), Some("remove it")),
+            (on_a_mount, Some("remove it")),
+            (json!({"persistence": {"type": "pvc", "maxSize": "8Gi"}}), Some("remove it")),
+            (
+                json!({"storage": {"type": "nats", "nats": {"persistence": {"maxSize": "8Gi"}}}}),
+                Some("remove it"),
+            ),
+        ] {
+            let found = spec(given.clone()).max_size_advice().next();
+            assert_eq!(found.is_some(), warning.is_some(), "{given}");
+            assert!(found.unwrap_or_default().contains(warning.unwrap_or_default()), "{given}");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The size to which the volumes with the database grow by themselves (H-127 to H-129).
+//!
+//! It takes the place of the size in the spec, and [`super::growth`] does the rest. A measurement only starts a step. From then
+//! on the PVCs' requests carry the size, and once all have got it, an annotation of the Cluster, which outlasts them.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::{claims, space};
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity::{bytes, canonical};
+use crate::cluster::rules::permits::Set;
+
+/// Annotation of a Cluster: the size to which its volumes have grown.
+pub const GROWN_SIZE: &str = "k0smotron.io/grown-size";
+
+const MEBIBYTE: u64 = 1 << 20;
+
+/// The size of the volumes with the database, if it exceeds the one in the spec.
+pub fn size(seen: &Observed) -> Option<String> {
+    let mut size = recorded(seen);
+    if let Some(max) = maximum(seen) {
+        // A request that the provider has not met can be taken back by a lower maximum.
+        let requested = bound(seen).filter_map(|claim| bytes(&claim.fact.requested)).max();
+        size = size.max(reached(seen)).max(requested.map(|it| it.min(max)));
+        size = size.max(step(seen, size.max(given(seen))?));
+    }
+    size.filter(|_| size > given(seen)).map(text)
+}
+
+/// The value that the annotation must get, and the news for users.
+pub fn to_record(seen: &Observed) -> Option<(String, String)> {
+    let (field, _) = seen.spec.max_volume_size()?;
+    let reached = reached(seen).filter(|size| Some(*size) > recorded(seen).max(given(seen)))?;
+    let outlook = match largest_step(seen)? {
+        end if reached < end => format!(", and can grow to {}", text(end)),
+        end if Some(end) == maximum(seen) => format!(", and cannot grow further unless you raise {field}"),
+        _ => ", and cannot grow further, because etcd's quota would not follow".to_owned(),
+    };
+    Some((text(reached), format!("the volumes with the database have grown to {}{outlook}", text(reached))))
+}
+
+/// Whether the volumes may get larger than they are.
+pub fn can_go_on(seen: &Observed) -> bool {
+    smallest(seen) < largest_step(seen)
+}
+
+/// Whether a database that gets its space without a user is running out of it.
+pub fn is_pressing(seen: &Observed) -> bool {
+    maximum(seen).is_some()
+        && seen.space.usage.is_some_and(|it| it.is_near_its_limit() && !it.is_limited_by_quota)
+}
+
+/// Whether writes would stop before the window opens, although the space is there: a pod has to restart for it, or the
+/// StatefulSet of etcd has to be replaced first. Two members would lose their quorum, which only a full etcd is worth.
+pub fn cannot_wait(
+    seen: &Observed,
+    set: Set,
+    remounts: &BTreeMap<String, Timestamp>,
+    is_replaced: bool,
+) -> bool {
+    let is_due =
+        |name: &str, created| remounts.get(name).is_some_and(|at| created < Some(*at) && *at <= seen.now);
+    is_pressing(seen)
+        && seen.storage().runs_etcd() == (set == Set::Etcd)
+        && seen.etcd_record().is_none_or(|record| record.members.len() != 2)
+        && (is_replaced || set.pods(seen).iter().any(|pod| is_due(&pod.name, pod.created)))
+}
+
+/// The next size, if the database takes more than half of the space that this one gives it. It follows from the size and not
+/// from the measured limit, which lags until pods have restarted.
+fn step(seen: &Observed, size: u64) -> Option<u64> {
+    let end = largest_step(seen)?;
+    let needed = space::volume_for(seen, content(seen)?).min(end);
+    // A provider may have rounded up.
+    let size = size.max(smallest(seen).unwrap_or_default()).max(1);
+    (size < needed).then(|| size.saturating_mul(needed.div_ceil(size).next_power_of_two()).min(end))
+}
+
+/// The size of the data, if it may need larger volumes. Before there are any, that is the Snapshot to start from.
+fn content(seen: &Observed) -> Option<u64> {
+    let set = if seen.storage().runs_etcd() { Set::Etcd } else { Set::ControlPlane };
+    if set.of(seen).is_none() {
+        let begun = seen.data_record().and_then(|record| record.snapshot.as_deref());
+        let named = begun.or(seen.saved_as()).or(seen.spec.snapshot_to_restore());
+        let snapshot = named.filter(|_| smallest(seen).is_none())?;
+        return u64::try_from(seen.stored(snapshot)?.size).ok();
+    }
+    let usage = seen.space.usage.filter(|it| !it.is_limited_by_quota)?;
+    // A volume cannot shrink again, so it does not grow for space that a defragmentation gives back.
+    let content = usage.size.saturating_sub(if space::is_fitted(seen) { usage.free } else { 0 });
+    // Many provisioners ignore the requested size, and then there is more space than that suggests.
+    (content > usage.limit / 2).then_some(content)
+}
+
+fn maximum(seen: &Observed) -> Option<u64> {
+    bytes(seen.spec.max_volume_size()?.1)
+}
+
+fn largest_step(seen: &Observed) -> Option<u64> {
+    Some(maximum(seen)?.min(space::largest_useful_volume(seen)))
+}
+
+/// The size in the spec.
+fn given(seen: &Observed) -> Option<u64> {
+    if seen.storage().runs_etcd() {
+        return bytes(&seen.spec.etcd_volume().0.0);
+    }
+    let claim = seen.spec.persistence.as_ref()?.persistent_volume_claim.as_ref()?.spec.as_ref()?;
+    bytes(&claim.resources.as_ref()?.requests.as_ref()?.get("storage")?.0)
+}
+
+fn recorded(seen: &Observed) -> Option<u64> {
+    bytes(seen.origin.annotations.get(GROWN_SIZE)?)
+}
+
+/// The size that all PVCs have asked for and got, even if a file system has yet to follow.
+fn reached(seen: &Observed) -> Option<u64> {
+    let reached = |claim: &Seen<ClaimFact>| {
+        let requested = bytes(&claim.fact.requested);
+        if claim.fact.file_system_pending.is_some() {
+            requested
+        } else {
+            requested.min(bytes(&claim.fact.capacity))
+        }
+    };
+    bound(seen).filter_map(reached).min()
+}
+
+fn smallest(seen: &Observed) -> Option<u64> {
+    bound(seen).filter_map(|claim| bytes(&claim.fact.capacity)).min()
+}
+
+fn bound(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let set = if seen.storage().runs_etcd() { &seen.etcd } else { &seen.control_plane };
+    let is_own = move |claim| set.as_ref().is_none_or(|set| !claims::is_stranger(seen, set, claim));
+    claims::with_data(seen)
+        .filter(move |claim| claim.fact.phase == "Bound" && !claim.deleting && is_own(*claim))
+}
+
+fn text(size: u64) -> String {
+    canonical(&if size.is_multiple_of(MEBIBYTE) {
+        format!("{}Mi", size / MEBIBYTE)
+    } else {
+        size.to_string()
+    })
+}

@@ -1,0 +1,267 @@
+//! Volumes that grow by themselves (H-127 to H-129).
+
+use api::DatabaseSize;
+use jiff::SignedDuration;
+use reconcile::{ConditionStatus, Effect};
+use serde_json::json;
+
+use super::settled::{ETCD, SQLITE, condition, settled};
+use super::world::{applied, changed, effects, named, wanted, with_spec};
+use crate::cluster::model::facts::ClaimFact;
+use crate::cluster::model::members::Database;
+use crate::cluster::model::observed::{Observed, RefusedExpansion};
+use crate::cluster::model::space::Usage;
+use crate::cluster::plan::plan;
+use crate::cluster::rules::recovery::new_volume;
+use crate::cluster::rules::storage::self_growth::{self, GROWN_SIZE};
+use crate::cluster::rules::storage::space;
+
+const CLOSED: &str = "rollout: {window: {schedule: '0 2 29 2 *', durationMinutes: 60}}";
+
+fn of_etcd(persistence: &str) -> String {
+    format!("{ETCD}\nstorage: {{etcd: {{persistence: {{{persistence}}}}}}}")
+}
+
+fn of_sqlite(max: &str) -> String {
+    let claim = "{spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}";
+    format!("{SQLITE}\npersistence: {{type: pvc, maxSize: {max}, persistentVolumeClaim: {claim}}}")
+}
+
+/// A settled cluster whose PVCs ask for and have these sizes.
+fn with_claims(spec: &str, requested: &str, capacity: &str) -> Observed {
+    let mut seen = settled(spec);
+    if seen.etcd.is_none() {
+        let fact = ClaimFact { phase: "Bound".into(), ..ClaimFact::default() };
+        seen.claims.push(named(&seen, "kmc-one-kmc-one-0", fact));
+    }
+    for claim in &mut seen.claims {
+        (claim.fact.requested, claim.fact.capacity) = (requested.into(), capacity.into());
+    }
+    if let Some(set) = &mut seen.etcd {
+        set.created = seen.etcd_pods[0].created;
+    }
+    seen
+}
+
+/// Three members on volumes of this size, with a database of these MiB.
+fn etcd(persistence: &str, volume: &str, sizes: [u64; 3]) -> Observed {
+    measured(with_claims(&of_etcd(persistence), volume, volume), sizes)
+}
+
+fn measured(mut seen: Observed, [total, in_use, quota]: [u64; 3]) -> Observed {
+    let size = DatabaseSize { total: total << 20, in_use: in_use << 20, quota: quota << 20 };
+    let member = Database { pod: "kmc-one-etcd-0".into(), size, leader: false, full: false };
+    seen.space.usage = space::of_etcd(&seen, &[member]);
+    seen
+}
+
+fn with_sqlite(mut seen: Observed, size: u64) -> Observed {
+    let limit = space::sqlite_limit(&seen).unwrap();
+    seen.space.usage = Some(Usage { size: size << 20, limit, ..Usage::default() });
+    seen
+}
+
+/// The distinct values that the plan patches in at this path.
+fn patched(seen: &Observed, path: &str) -> String {
+    let next = plan(seen);
+    let mut all: Vec<_> = next
+        .all_effects()
+        .filter_map(|effect| match effect {
+            Effect::Patch { patch, .. } => patch.pointer(path)?.as_str(),
+            _ => None,
+        })
+        .collect();
+    all.dedup();
+    all.join(" ")
+}
+
+fn requests(seen: &Observed) -> String {
+    patched(seen, "/spec/resources/requests/storage")
+}
+
+fn records(seen: &Observed) -> String {
+    patched(seen, "/metadata/annotations/k0smotron.io~1grown-size")
+}
+
+fn restarts(seen: &Observed) -> bool {
+    effects(&plan(seen)).iter().any(|effect| effect.starts_with("delete Pod"))
+}
+
+/// The volumes have grown from 1Gi to 2Gi, and the StatefulSet was replaced a moment ago.
+fn grown(more: &str) -> Observed {
+    let mut seen = with_claims(&format!("{}\n{more}", of_etcd("size: 2Gi")), "2Gi", "2Gi");
+    seen.spec.storage = with_spec(&of_etcd("size: 1Gi, maxSize: 8Gi")).spec.storage;
+    seen.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    seen.etcd.as_mut().unwrap().created = Some(seen.now);
+    seen
+}
+
+#[test]
+fn h127_volumes_double_when_etcd_has_used_half_of_its_space() {
+    for (persistence, volume, sizes, expected, why) in [
+        ("size: 1Gi", "1Gi", [230, 230, 239], "", "nobody has asked for it"),
+        ("maxSize: 0", "1Gi", [230, 230, 239], "", "0 means unset"),
+        ("maxSize: 8Gi", "1Gi", [110, 110, 239], "", "there is room"),
+        ("maxSize: 8Gi", "1Gi", [130, 130, 239], "2Gi", "half is used"),
+        ("maxSize: 8Gi", "1Gi", [160, 60, 239], "", "a defragmentation gives it back"),
+        ("maxSize: 8Gi", "1Gi", [400, 400, 2048], "", "the provisioner has ignored the size"),
+        ("maxSize: 8Gi", "2Gi", [230, 230, 239], "", "only the quota lags"),
+        ("maxSize: 8Gi", "2Gi", [590, 590, 597], "4Gi", "the next step"),
+        ("maxSize: 1500M", "1Gi", [130, 130, 239], "1500M", "the maximum"),
+        ("maxSize: 1Ti", "4Gi", [900, 900, 1280], "7Gi", "the quota follows no further"),
+        ("maxSize: 1Ti", "7Gi", [2000, 2000, 2048], "", "the quota is the limit"),
+        ("size: 3Gi, maxSize: 2Gi", "3Gi", [900, 900, 938], "", "the size wins"),
+    ] {
+        assert_eq!(requests(&etcd(persistence, volume, sizes)), expected, "{why}");
+    }
+    let rounded_up = with_claims(&of_etcd("maxSize: 8Gi"), "1Gi", "3Gi");
+    assert_eq!(requests(&measured(rounded_up, [500, 500, 938])), "6Gi");
+}
+
+#[test]
+fn h127_the_volume_of_sqlite_doubles_up_to_its_maximum() {
+    for (volume, size, expected) in
+        [("1Gi", 200, ""), ("1Gi", 230, "2Gi"), ("16Gi", 9000, "20Gi"), ("20Gi", 19_000, "")]
+    {
+        assert_eq!(requests(&with_sqlite(with_claims(&of_sqlite("20Gi"), volume, volume), size)), expected);
+    }
+}
+
+#[test]
+fn h127_a_maximum_restarts_no_pod() {
+    let before = settled(ETCD);
+    let after = changed(before.clone(), &of_etcd("maxSize: 8Gi"));
+    assert!(before.sets().zip(after.sets()).all(|(old, new)| old.fact.template == new.fact.template));
+}
+
+#[test]
+fn h127_a_database_that_may_grow_is_measured_before_it_can_fill_up() {
+    let seconds = |max, volume| {
+        let seen = with_sqlite(with_claims(&of_sqlite(max), volume, volume), 48);
+        space::next_measurement(&seen, seen.space.usage).unwrap().duration_since(seen.now).as_secs()
+    };
+    assert_eq!([seconds("8Gi", "1Gi"), seconds("8Gi", "4Gi"), seconds("0", "1Gi")], [100, 300, 300]);
+}
+
+#[test]
+fn h127_a_refusal_and_the_maximum_are_reported_with_their_remedies() {
+    let message = |seen: &Observed| condition(&plan(seen), "StorageAvailable").message.clone();
+    let mut seen = etcd("maxSize: 8Gi", "1Gi", [170, 170, 239]);
+    assert!(message(&seen).contains("it is getting more space"));
+    seen.refused_expansions.push(RefusedExpansion {
+        set: "kmc-one-etcd".into(),
+        field: "spec.storage.etcd.persistence.size".into(),
+        message: "the class forbids it".into(),
+    });
+    assert!(requests(&seen).is_empty() && message(&seen).contains("its volumes cannot grow"));
+    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "ExpansionNotAllowed");
+    let at_the_end = etcd("maxSize: 2Gi", "2Gi", [450, 450, 597]);
+    assert!(message(&at_the_end).contains("raise spec.storage.etcd.persistence.maxSize"));
+    assert!(self_growth::to_record(&at_the_end).unwrap().1.contains("cannot grow further unless you raise"));
+    assert!(
+        message(&etcd("maxSize: 1Ti", "7Gi", [1500, 1500, 2048])).contains("raise --quota-backend-bytes")
+    );
+}
+
+#[test]
+fn h128_a_step_goes_on_without_a_measurement_and_is_recorded_when_all_volumes_have_taken_it() {
+    let mut seen = with_claims(&of_etcd("maxSize: 8Gi"), "1Gi", "1Gi");
+    (seen.claims[0].fact.requested, seen.claims[0].fact.capacity) = ("2Gi".into(), "2Gi".into());
+    assert_eq!((requests(&seen), records(&seen)), ("2Gi".into(), String::new()));
+    let mut seen = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "2Gi");
+    assert_eq!((records(&seen), plan(&seen).step), ("2Gi".into(), "ReplaceStatefulSet"));
+    seen.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    assert_eq!(records(&seen), "");
+}
+
+#[test]
+fn h128_no_later_setting_shrinks_grown_volumes() {
+    for (persistence, expected) in [
+        ("size: 1Gi, maxSize: 1500Mi", ""),
+        ("size: 1Gi", ""),
+        ("size: 512Mi, maxSize: 8Gi", ""),
+        ("size: 1536Mi", ""),
+        ("size: 3Gi, maxSize: 8Gi", "3Gi"),
+        ("size: 10Gi, maxSize: 8Gi", "10Gi"),
+    ] {
+        let mut seen = grown("");
+        seen.spec = with_spec(&of_etcd(persistence)).spec;
+        let next = plan(&seen);
+        let reconciled = condition(&next, "Reconciled");
+        assert_eq!((reconciled.status, &*reconciled.message), (ConditionStatus::True, ""), "{persistence}");
+        assert_eq!(requests(&seen), expected, "{persistence}");
+        assert_eq!(next.step == "Settled", expected.is_empty(), "{persistence}");
+    }
+}
+
+#[test]
+fn h128_a_lower_maximum_takes_back_a_request_that_the_provider_has_not_met() {
+    assert_eq!(requests(&with_claims(&of_etcd("maxSize: 1536Mi"), "2Gi", "1Gi")), "1536Mi");
+}
+
+#[test]
+fn h128_new_volumes_get_the_size_of_the_annotation_or_of_kept_pvcs() {
+    let size = |seen: &Observed| new_volume::capacity(seen, &wanted(seen)).unwrap() >> 30;
+    for spec in [of_etcd("maxSize: 8Gi"), of_sqlite("8Gi")] {
+        let kept = Observed { etcd: None, control_plane: None, ..with_claims(&spec, "4Gi", "4Gi") };
+        assert_eq!(size(&kept), 4);
+        let mut moved = Observed { claims: Vec::new(), ..kept };
+        assert_eq!(size(&moved), 1);
+        moved.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+        assert_eq!(size(&moved), 2);
+    }
+    let set = applied(&Observed { etcd: None, ..grown("") }, ("StatefulSet", "kmc-one-etcd"));
+    assert_eq!(set["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"], "2Gi");
+}
+
+#[test]
+fn h128_a_new_cluster_gets_a_volume_that_fits_its_snapshot() {
+    let stored = json!({
+        "format": 1, "s3": {"bucket": "b", "secretName": "s"}, "encryptionSecretName": "k", "path": "p", "sha256": "",
+        "size": 600 << 20, "storage": "etcd", "version": "v1.36.3+k0s.2", "dataID": "d", "sealedKeys": "",
+    });
+    for (max, expected) in [("8Gi", 4), ("2Gi", 2), ("0", 1)] {
+        let mut seen =
+            with_spec(&format!("{}\nrestore: {{snapshot: old}}", of_etcd(&format!("maxSize: {max}"))));
+        let spec = serde_json::from_value(json!({"clusterName": "other", "stored": stored})).unwrap();
+        seen.recovery.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
+        assert_eq!(new_volume::capacity(&seen, &wanted(&seen)), Some(expected << 30));
+    }
+}
+
+#[test]
+fn h129_members_restart_for_their_quota_at_once_and_outside_the_window_before_etcd_is_full() {
+    assert!(restarts(&measured(grown(""), [130, 130, 239])));
+    assert!(!restarts(&measured(grown(""), [130, 130, 597])), "they have the quota");
+    assert!(!restarts(&measured(grown(CLOSED), [130, 130, 239])));
+    assert!(restarts(&measured(grown(CLOSED), [170, 170, 239])));
+    let mut degraded = measured(grown(CLOSED), [170, 170, 239]);
+    (degraded.etcd_pods[0].created, degraded.etcd_pods[0].fact.ready_since) = (Some(degraded.now), None);
+    assert!(!restarts(&degraded));
+}
+
+#[test]
+fn h129_a_database_at_its_maximum_keeps_to_the_window() {
+    let mut seen = measured(
+        with_claims(&format!("{}\n{CLOSED}", of_etcd("maxSize: 1Gi")), "1Gi", "1Gi"),
+        [200, 200, 239],
+    );
+    seen.etcd.as_mut().unwrap().fact.update_revision = "next".into();
+    assert!(!restarts(&seen));
+}
+
+#[test]
+fn h129_a_file_system_that_grows_only_when_mounted_does_not_wait_for_the_window() {
+    let pending = |spec: String, minutes| {
+        let mut seen = with_claims(&format!("{spec}\n{CLOSED}"), "2Gi", "1Gi");
+        let since = seen.now;
+        seen.claims.iter_mut().for_each(|claim| claim.fact.file_system_pending = Some(since));
+        seen.now += SignedDuration::from_mins(minutes);
+        seen
+    };
+    assert!(restarts(&measured(pending(of_etcd("maxSize: 8Gi"), 0), [170, 170, 239])));
+    assert!(!restarts(&measured(pending(of_etcd("maxSize: 8Gi"), 3), [130, 130, 239])));
+    assert!(restarts(&with_sqlite(pending(of_sqlite("8Gi"), 3), 320)));
+    assert!(!restarts(&with_sqlite(pending(of_sqlite("8Gi"), 2), 320)), "the kubelet may still do it");
+    assert!(!restarts(&with_sqlite(pending(of_sqlite("8Gi"), 3), 230)));
+}
