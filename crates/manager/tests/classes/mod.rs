@@ -78,7 +78,7 @@ fn without_safeguards(successor: &str) -> Vec<Value> {
         };
         let properties =
             variable.pointer_mut(&format!("/schema/openAPIV3Schema{parent}/properties")).unwrap();
-        let property = properties.as_object_mut().unwrap().remove(name).unwrap();
+        let property = properties.as_object_mut().unwrap().shift_remove(name).unwrap();
         assert!(property["default"].is_null(), "{successor}: {name}");
     }
     objects
