@@ -58,6 +58,22 @@ pub const NOT_PAUSED: Reason = Reason::new(
     "",
 );
 
+/// Of the condition `Paused`: a newer manager has recorded a feature that this one lacks.
+pub const UNKNOWN_FEATURE: Reason = Reason::new(
+    "UnknownFeature",
+    "The object or its cluster uses a feature that this version of k0smotron does not know.",
+    "The controller changes, repairs and backs up nothing, and a deletion waits.",
+    "Upgrade k0smotron again, or give the feature up with the command in the message.",
+);
+
+/// Of the condition `Paused`: the object has lost a field without an edit.
+pub const FEATURE_PRUNED: Reason = Reason::new(
+    "FeaturePruned",
+    "A rollback to CRDs that lack a field has removed that field from the spec.",
+    "The controller leaves the object alone until the field is back, and a deletion waits.",
+    "Install the newer CRDs and apply the manifest again, or give the field up with the command in the message.",
+);
+
 /// Something that a plan contains has failed.
 pub const APPLY_FAILED: Reason = Reason::new(
     "ApplyFailed",

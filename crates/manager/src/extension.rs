@@ -94,7 +94,8 @@ async fn serve(flags: &Flags) -> anyhow::Result<()> {
         &Fence::default(),
     )?;
     let context = Context::new(client.clone(), Scope::default(), metrics, stop.clone(), SHUTDOWN_GRACE);
-    let extension = Extension::new(client.clone(), WorkloadClusters::new(&context, in_a_pod()));
+    let extension = Extension::new(client.clone(), WorkloadClusters::new(&context, in_a_pod()))
+        .with_features(crate::features::FEATURES);
     let (server, mut has_certificate) =
         webhook::start(client, context.metrics(), options, Some(Arc::new(extension)))?;
     let ready = Ready::new(true);

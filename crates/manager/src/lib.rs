@@ -11,6 +11,7 @@ mod connection;
 mod core_api;
 pub mod diagnostics;
 pub mod extension;
+pub mod features;
 pub mod flags;
 mod gates;
 mod go_manager;

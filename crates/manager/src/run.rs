@@ -75,6 +75,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };
     let context = Context::fenced(client, scope, metrics, stop.clone(), flags.shutdown_grace, fence.clone());
+    context.set_features(crate::features::FEATURES);
     if let Some(period) = flags.operator.sync_period.filter(|period| !period.is_zero()) {
         context.sync_every(period);
     }

@@ -23,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use crate::entry::{Change, Entry, Key, Unreadable};
 use crate::field_manager::FieldManager;
 use crate::owned::{Digest, Part};
+use crate::pairs::Pairs;
 use crate::stored::Stored;
 use crate::{Missing, clock, without_permit};
 use budget::{Budget, Share};
@@ -317,6 +318,8 @@ pub(crate) trait AnyCache: Send + Sync {
     /// The version of an object, and the digest of what this field manager owns in it.
     fn known(&self, key: &Key, manager: FieldManager, part: Part) -> Option<(String, Option<Digest>)>;
     fn uid(&self, key: &Key) -> Option<String>;
+    /// The annotations of an object, even if it cannot be decoded.
+    fn annotations(&self, key: &Key) -> Option<Pairs>;
     /// The newest version that the watch of this namespace has delivered; `None` if the namespace is not watched.
     fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
     fn listed(&self) -> watch::Receiver<Listed>;
@@ -342,6 +345,11 @@ impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
     fn uid(&self, key: &Key) -> Option<String> {
         let unreadable = || self.unreadable(key).map(|entry| entry.uid().to_owned());
         self.get(key).map(|entry| entry.uid().to_owned()).or_else(unreadable)
+    }
+
+    fn annotations(&self, key: &Key) -> Option<Pairs> {
+        let unreadable = || self.unreadable(key).map(|entry| entry.annotations().clone());
+        self.get(key).map(|entry| entry.annotations().clone()).or_else(unreadable)
     }
 
     fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>> {

@@ -50,6 +50,7 @@ struct Inner {
     tasks: TaskTracker,
     shutdown_grace: Duration,
     sync_period: OnceLock<Duration>,
+    features: OnceLock<&'static [&'static str]>,
     job_image: OnceLock<String>,
     job_pull_secrets: OnceLock<Vec<String>>,
     take_over_obstacle: Mutex<Option<String>>,
@@ -131,6 +132,7 @@ impl Context {
             tasks: TaskTracker::new(),
             shutdown_grace,
             sync_period: OnceLock::new(),
+            features: OnceLock::new(),
             job_image: OnceLock::new(),
             job_pull_secrets: OnceLock::new(),
             take_over_obstacle: Mutex::default(),
@@ -219,6 +221,16 @@ impl Context {
     /// Has every object reconciled about this often, even if nothing changes. Only the first call counts.
     pub fn sync_every(&self, period: Duration) {
         self.0.sync_period.get_or_init(|| period);
+    }
+
+    /// Names the features that this manager has and older ones lack. Only the first call counts.
+    pub fn set_features(&self, known: &'static [&'static str]) {
+        self.0.features.get_or_init(|| known);
+    }
+
+    /// The features from [`Context::set_features`].
+    pub fn features(&self) -> &'static [&'static str] {
+        self.0.features.get().copied().unwrap_or_default()
     }
 
     /// Has Jobs run this image instead of that of the manager. Only the first call counts.

@@ -1,6 +1,6 @@
 //! The reconciles of a controller. Each of them has these steps:
 //!
-//! 1. If the object is paused, report that and stop.
+//! 1. If the object is paused, or its cluster uses an unknown feature, report that and stop. Record the features in use.
 //! 2. Observe and plan. If the plan is disruptive, do both again with live reads.
 //! 3. Carry out the effects until one fails.
 //! 4. Publish events. Write the status, unless something was changed: then the next reconcile sees the result and does
@@ -86,6 +86,8 @@ pub(crate) struct Memory {
     /// The events of the last plan that are published when they are new.
     pub(crate) published: Vec<Event>,
     pub(crate) lasting: Lasting,
+    /// The recorded fields that the spec lacks although the CRD has them.
+    pub(crate) removed_fields: Vec<String>,
     /// The step, while the object waits.
     waits_for: Option<&'static str>,
 }
@@ -300,6 +302,11 @@ impl<C: Controller> Driver<C> {
 
     /// Steps 1 to 4 of a reconcile.
     async fn look(&self, key: &Key, entry: &Entry<C::Kind>, writer: &Arc<Writer>) -> Result<Next, Failure> {
+        let features = self.features(entry)?;
+        // Before the pause, whose condition would replace the only trace of a rollback.
+        if let Some(hold) = self.hold(key, &features).await? {
+            return self.report_hold(entry, &status_of(&entry.fact)?, &hold, writer).await;
+        }
         if let Some(why) = self.paused(entry) {
             self.record_wait(key, None);
             if !C::REPORTS_PAUSE {
@@ -310,6 +317,19 @@ impl<C: Controller> Driver<C> {
             self.write_condition(key, &live, entry.generation(), &paused, writer).await?;
             return Ok(Next::OnChange);
         }
+        if let Some(next) = self.record_features(entry, &features, false, writer).await? {
+            return Ok(next);
+        }
+        let next = self.work(key, entry, writer).await?;
+        let settled = Progress::Settled(entry.generation());
+        if C::REPORTS_PAUSE && self.remember(key, |memory| memory.progress == settled) {
+            return Ok(self.record_features(entry, &features, true, writer).await?.unwrap_or(next));
+        }
+        Ok(next)
+    }
+
+    /// Steps 2 to 4.
+    async fn work(&self, key: &Key, entry: &Entry<C::Kind>, writer: &Arc<Writer>) -> Result<Next, Failure> {
         let live;
         let mut entry = entry;
         let mut reconcile = Reconcile {

@@ -4,9 +4,10 @@
 //! Promises: a write that would change nothing is not sent (H-22). A reconcile begins when the caches show what the
 //! last one of the same object has written. A disruptive step is decided a second time on live reads. A failed
 //! reconcile is repeated with increasing delays. When the process stops, it finishes the reconciles under way (P-32).
+//! A cluster that uses a feature of a newer manager is left alone (P-44).
 //!
-//! Does not know k0s or the kinds of k0smotron. Of Cluster API it knows only how an object is paused, how one is
-//! validated, and how a reference leads to one.
+//! Does not know k0s, and of the kinds of k0smotron only which one stands for a cluster. Of Cluster API it knows only how
+//! an object is paused, how one is validated, and how a reference leads to one.
 
 mod cache;
 mod carry_out;
@@ -22,6 +23,7 @@ mod errors;
 mod events;
 mod expected;
 mod failures;
+mod features;
 mod fence;
 mod field_manager;
 mod health;
@@ -63,6 +65,7 @@ pub use driver::run;
 pub use effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
 pub use entry::{Change, Entry, Key};
 pub use errors::{Unreached, error_chain, for_users};
+pub use features::unknown_features;
 pub use fence::Fence;
 pub use field_manager::FieldManager;
 pub use health::{Ready, serve_health};

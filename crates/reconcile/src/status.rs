@@ -52,7 +52,7 @@ pub(crate) fn message_changed(wanted: &Condition, live: &Value) -> bool {
     condition(live, wanted.type_).is_none_or(|old| old["message"] != wanted.message)
 }
 
-fn condition<'a>(live: &'a Value, type_: &str) -> Option<&'a Value> {
+pub(crate) fn condition<'a>(live: &'a Value, type_: &str) -> Option<&'a Value> {
     live.get("conditions")?.as_array()?.iter().find(|old| old["type"] == type_)
 }
 

@@ -1,6 +1,7 @@
 //! Objects that cannot be decoded. Each gets a condition that says so, and its controller does nothing about it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use cluster_api::reason;
 
@@ -23,6 +24,11 @@ impl<C: Controller> Driver<C> {
             return Ok(Next::OnChange);
         }
         let Some(live) = self.primary.status_live(key).await? else { return Ok(Next::OnChange) };
+        if let Some(hold) = self.hold_of_unreadable(object) {
+            self.report_hold(object, &live, &hold, writer).await?;
+            // Each reconcile of an unreadable object sends a request.
+            return Ok(Next::In(Duration::from_mins(1)));
+        }
         let message =
             format!("the object cannot be read and is left alone until it is corrected: {}", object.fact);
         let type_ = Self::failure_type();

@@ -30,12 +30,19 @@ pub struct Extension {
     workloads: WorkloadClusters,
     checks: Semaphore,
     turns: Turns,
+    features: &'static [&'static str],
 }
 
 impl Extension {
     /// The extension for the management cluster of this client.
     pub fn new(client: Client, workloads: WorkloadClusters) -> Self {
-        Self { client, workloads, checks: Semaphore::new(CHECKS), turns: Turns::new() }
+        Self { client, workloads, checks: Semaphore::new(CHECKS), turns: Turns::new(), features: &[] }
+    }
+
+    /// Names the features that it knows. It updates no worker of a cluster that uses another one (P-44).
+    #[must_use]
+    pub fn with_features(self, features: &'static [&'static str]) -> Self {
+        Self { features, ..self }
     }
 }
 

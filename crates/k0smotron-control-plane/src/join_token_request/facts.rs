@@ -136,7 +136,10 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
         Self {
             uid: entry.uid().to_owned(),
             deleting: entry.deleting(),
-            paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some(),
+            // The driver holds back only the requests in the namespace of the Cluster.
+            paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some()
+                || (entry.fact.status.iter().flat_map(|status| &status.conditions))
+                    .any(|condition| condition.reason == cluster_api::reason::UNKNOWN_FEATURE),
             // The spec may ask for that in vain, and `Available` has another reason while a hosting cluster is away.
             hibernated: (entry.fact.status.as_ref())
                 .and_then(|status| cluster_api::conditions::find(&status.conditions, functional::TYPE))

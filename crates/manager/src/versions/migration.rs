@@ -104,12 +104,18 @@ fn is_due(crd: &CustomResourceDefinition) -> bool {
 }
 
 /// With their resource versions. All are listed first, because the token for the next page expires within minutes.
-async fn keys(context: &Context, kind: &Kind) -> kube::Result<Vec<(Key, Option<String>)>> {
+async fn keys(context: &Context, kind: &Kind) -> anyhow::Result<Vec<(Key, Option<String>)>> {
     let (api, mut params, mut all) =
         (objects(context, kind, STORED, ""), ListParams::default().limit(PAGE), Vec::new());
     loop {
         let page = api.list_metadata(&params).await?;
-        all.extend(page.iter().map(|object| (Key::of(object), object.resource_version())));
+        for object in &page {
+            // A rewrite would prune what the CRD lacks (P-44).
+            let unknown =
+                reconcile::unknown_features(&object.annotations().into(), context.features()).join(",");
+            anyhow::ensure!(unknown.is_empty(), "{} uses the unknown features {unknown}", Key::of(object));
+            all.push((Key::of(object), object.resource_version()));
+        }
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {
             return Ok(all);

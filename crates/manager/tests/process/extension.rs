@@ -140,6 +140,15 @@ async fn p_41_only_machines_that_wait_are_updated_and_only_to_what_their_objects
     }
     assert_eq!(ask(&url, None, "POST", UPDATE, "{}", None).await?.status, 400);
     assert_eq!(ask(&url, None, "POST", "/convert", "{}", None).await?.status, 404);
+    let clusters = bed.api("cluster.x-k8s.io/v1beta2", "Cluster", "clusters", "default");
+    let record = async |features: &str| {
+        let patch = json!({"metadata": {"annotations": {"k0smotron.io/features.k0scontrolplane": features}}});
+        clusters.patch("c", &PatchParams::default(), &Patch::Merge(patch)).await
+    };
+    record("spec.future").await?;
+    let answer = call(&first).await?;
+    assert!(answer["message"].as_str().unwrap().contains("uses spec.future"), "P-44: {answer}");
+    record(manager::features::FEATURES[0]).await?;
     let plans = all(&bed, "autopilot.k0sproject.io", "v1beta2", "Plan");
     assert!(plans.get_opt("autopilot").await?.is_none());
 

@@ -81,7 +81,8 @@ pub(super) fn is_controller(remote: &RemoteMachine) -> bool {
 pub(super) fn goes_first(remote: &RemoteMachine) -> bool {
     is_controller(remote)
         && needs_host(remote)
-        && reason(remote, cluster_api::conditions::PAUSED) != Some(cluster_api::reason::PAUSED.name)
+        && reason(remote, cluster_api::conditions::PAUSED)
+            .is_none_or(|it| cluster_api::reason::NOT_PAUSED == it)
 }
 
 /// The stored reason of a condition.

@@ -75,6 +75,13 @@ async fn advance(extension: &Extension, Accepted { machine, source }: &Accepted)
     if cluster_api::is_paused(Some(&cluster), &machine.metadata) {
         return Ok(Outcome::Again(LATER, "the Machine or its Cluster is paused".to_owned()));
     }
+    let unknown = reconcile::unknown_features(&cluster.annotations().into(), extension.features).join(",");
+    if !unknown.is_empty() {
+        let why = format!(
+            "its Cluster uses {unknown}, which the runtime extension does not know; upgrade the extension"
+        );
+        return Ok(Outcome::Again(LATER, why));
+    }
     let hosted = cluster.control_plane_of_kind("K0smotronControlPlane").is_some();
     let workload = extension.workloads.of(&key, hosted).await?.required()?;
     let observed = observe::observe(client, &workload, &cluster, (machine, *worker)).await?;

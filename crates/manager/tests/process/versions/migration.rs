@@ -76,3 +76,25 @@ async fn long_run_p_21_stored_objects_are_rewritten_although_the_manager_is_kill
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn p_44_an_object_with_an_unknown_feature_is_not_rewritten() -> Result<()> {
+    let (bed, kind) =
+        (Bed::bare(ControlPlaneOptions::default()).await?, Kind::named("JoinTokenRequest").unwrap());
+    let crd = serde_json::to_value(api::crd::crd(kind)?)?;
+    bed.server.apply_crds(&[with_one_version(&crd, |version| version["name"] == "v1beta1")]).await?;
+    let mut request =
+        object(kind.kind, V1Beta1, "r", &json!({"clusterRef": {"name": "c", "namespace": "default"}}));
+    request["metadata"]["annotations"] = json!({"k0smotron.io/features": "spec.future"});
+    let former = bed.api(&kind.api_version(V1Beta1), kind.kind, kind.plural, "default");
+    let created = former.create(&PostParams::default(), &serde_json::from_value(request)?).await?;
+
+    let this = Installation::on(bed, &[Bundle::Standalone]).await?;
+    let manager = this.manager(Bundle::Standalone, &[]).await?;
+    let says_why = || async { Ok(manager.log().contains("default/r uses the unknown features spec.future")) };
+    eventually("the log says why", says_why).await?;
+    assert_eq!(former.get("r").await?.resource_version(), created.resource_version());
+    this.kubectl(&["annotate", CRD, "r", "k0smotron.io/give-up-features=spec.future"])?;
+    let stored = || this.kubectl(&["get", "crd", CRD, "-o", "jsonpath={.status.storedVersions}"]);
+    eventually("the migration ends", || async { Ok(stored()? == r#"["v1beta2"]"#) }).await
+}
