@@ -90,7 +90,8 @@ fn content(seen: &Observed) -> Option<u64> {
     }
     let usage = seen.space.usage.filter(|it| !it.is_limited_by_quota)?;
     // A volume cannot shrink again, so it does not grow for space that a defragmentation gives back.
-    let content = usage.size.saturating_sub(if space::is_fitted(seen) { usage.free } else { 0 });
+    let is_defragmented = set == Set::Etcd && space::is_fitted(seen);
+    let content = usage.size.saturating_sub(if is_defragmented { usage.free } else { 0 });
     // Many provisioners ignore the requested size, and then there is more space than that suggests.
     (content > usage.limit / 2).then_some(content)
 }
