@@ -91,7 +91,20 @@ impl QuorumRecovery {
     }
 }
 
-/// How the names of those pods begin.
+/// A write of a recovery, which is the only one of its reconcile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum QuorumStep {
+    /// Record that this recovery begins.
+    Begin(QuorumRecovery),
+    /// Record these members, and this stage or the end of the recovery.
+    Record(Box<Record>, Option<QuorumRecovery>),
+    /// Create the pod of this name.
+    CreatePod(String),
+    /// Delete the pod of this name, whose stage is over.
+    DeletePod(String),
+}
+
+/// How the names of a recovery's pods begin.
 pub fn pod_stem(names: &Names) -> String {
     format!("{}-recovery", names.etcd())
 }

@@ -6,9 +6,8 @@ use api::reasons::cluster::{etcd_healthy, events as event};
 use reconcile::{Effect, Event, Next};
 
 use super::{ClusterPlan, SOON, disrupt};
-use crate::cluster::model::quorum::Stage;
+use crate::cluster::model::quorum::{QuorumStep, Stage};
 use crate::cluster::objects::{etcd, survivor};
-use crate::cluster::rules::etcd::regain::QuorumStep;
 use crate::cluster::rules::permits::Permit;
 use crate::cluster::situation::Situation;
 

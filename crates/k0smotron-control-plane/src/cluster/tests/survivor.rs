@@ -159,7 +159,7 @@ fn h126_after_the_check_there_is_no_way_back() {
 
 #[test]
 fn the_manager_reaches_the_peer_port_only_while_the_quorum_is_lost() {
-    let spec = format!("{ETCD}\nnetworkPolicies: {{enabled: true}}");
+    let spec = format!("{ETCD}\nnetworkPolicy: {{enabled: true}}");
     let admits = |mut seen: Observed| {
         seen.operator.namespace = Some("managers".into());
         applied(&seen, ("NetworkPolicy", "kmc-one-etcd"))["spec"]["ingress"][1]

@@ -8,6 +8,7 @@ use e2e::writer::Writer;
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 
+use super::hosting_cluster::HostingCluster;
 use super::steps;
 use crate::platform::tenant::Tenant;
 use crate::recovery::{PVC, SHOP, apply_shop, ask, delete_namespace, demo};
@@ -110,7 +111,7 @@ async fn until_offered(run: &TestRun) -> Result<()> {
 }
 
 /// Runs the command to its end, which may take longer than other waits, and returns what it has printed.
-pub async fn recover(run: &TestRun, user: &PlugIn<'_>) -> Result<String> {
+async fn recover(run: &TestRun, user: &PlugIn<'_>) -> Result<String> {
     let began = std::time::Instant::now();
     let ended = user.command(&["recover", SHOP, "--yes", "--timeout=15m"])?.output().await?;
     let printed = String::from_utf8(ended.stderr)?;
@@ -148,4 +149,23 @@ async fn former_members_stay_apart(run: &TestRun) -> Result<()> {
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
+}
+
+/// The same loss where the manager reaches the members only through forwarded ports, and with the documented role.
+pub(super) async fn in_a_hosting_cluster(
+    run: &TestRun,
+    there: &HostingCluster<'_>,
+    tenant: &Tenant<'_>,
+) -> Result<()> {
+    run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"storage": {"etcd": {"replicas": 3}}}})).await?;
+    run.until_condition(CLUSTER, SHOP, "EtcdHealthy", "AllMembersHealthy", &["3 of 3"]).await?;
+    let _outage = run.provokes(SHOP, ANY);
+    for pod in OTHERS {
+        there.ask(&["delete", "pvc", "--wait=false", &format!("etcd-data-{pod}")]).await?;
+    }
+    // The survivor restarts too, so that it answers only at the port for peers.
+    there.ask(&[&["delete", "pods", "--grace-period=1", SURVIVOR], &OTHERS[..]].concat()).await?;
+    until_offered(run).await?;
+    recover(run, &PlugIn::of_administrator(run)).await?;
+    tenant.finds_all_again("the recovery in a hosting cluster").await
 }

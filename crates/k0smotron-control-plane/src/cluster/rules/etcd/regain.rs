@@ -13,24 +13,11 @@ use jiff::SignedDuration;
 use super::membership::Membership;
 use super::survivor::lacks_quorum;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::quorum::{QuorumRecovery, Stage};
+use crate::cluster::model::quorum::{QuorumRecovery, QuorumStep, Stage};
 use crate::cluster::model::record::{Phase, Record, RecordedMember};
 use crate::cluster::rules::permits::Disruption;
 use crate::cluster::rules::recovery::phases::{DataStep, Recovery, unless_gone};
 use crate::cluster::rules::storage::deleted;
-
-/// A write that is the only one of its reconcile.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum QuorumStep {
-    /// Record that this recovery begins.
-    Begin(QuorumRecovery),
-    /// Record these members, and this stage or the end of the recovery.
-    Record(Box<Record>, Option<QuorumRecovery>),
-    /// Create the pod of this name.
-    CreatePod(String),
-    /// Delete the pod of this name, whose stage is over.
-    DeletePod(String),
-}
 
 impl QuorumStep {
     /// What it needs a permit for.

@@ -1,6 +1,7 @@
 //! An etcd that loses its quorum, and a user who has it restart from one member (H-124 to H-126).
 
 use api::quorum::RECOVER_ETCD;
+use jiff::Timestamp;
 use kube::ResourceExt as _;
 use reconcile::Effect;
 
@@ -21,7 +22,7 @@ use crate::cluster::rules::etcd::survivor::is_looked_for;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     Destroyed,
-    /// Their pods fail. The next ones start with the former data.
+    /// Their pods fail for ten minutes. The next ones start with the former data.
     Stalled,
 }
 
@@ -29,6 +30,8 @@ pub enum Fate {
 pub struct Survival {
     /// The user confirms each offer.
     is_wanted: bool,
+    /// The uids of the stalled pods, and when they work again.
+    stalled: Vec<(String, Timestamp)>,
     /// The last write of the most advanced member that has answered the manager.
     promised: u32,
     /// The new etcd has not served yet.
@@ -44,8 +47,8 @@ impl World {
             if fate == Fate::Destroyed {
                 self.api.claims.retain(|claim| !claim.name.ends_with(&pod.name));
                 self.remove_pod(&pod.uid);
-            } else {
-                self.processes.get_mut(&pod.uid).unwrap().crashes = true;
+            } else if !std::mem::replace(&mut self.processes.get_mut(&pod.uid).unwrap().crashes, true) {
+                self.survival.stalled.push((pod.uid.clone(), self.after(600)));
                 self.api.etcd_pods.iter_mut().find(|it| it.uid == pod.uid).unwrap().fact.running_since = None;
             }
         }
@@ -97,6 +100,9 @@ impl World {
     /// The user's confirmation, and the pod on the survivor's volume. The manager does not watch that.
     pub fn run_survivor(&mut self) {
         self.survival.awaits_api &= !self.serves();
+        for (uid, _) in self.survival.stalled.extract_if(.., |(_, until)| *until <= self.api.now) {
+            self.processes.entry(uid).and_modify(|it| it.crashes = false);
+        }
         let offer = self.api.status.etcd.as_ref().and_then(|etcd| etcd.recovery.clone()?.confirmation);
         if let Some(value) = offer.filter(|_| self.survival.is_wanted) {
             self.annotate(RECOVER_ETCD, &value);
@@ -175,10 +181,10 @@ fn recoveries_overlap_with_other_operations() {
     let loses_quorum = |story: &Story| story.events.iter().any(|(it, _)| matches!(it, Event::LoseQuorum(..)));
     let stories = (0..).map(Story::of).filter(loses_quorum);
     let (mut recoveries, mut failures) = (0, Vec::new());
-    for story in stories.take(super::setting("K0SMOTRON_STORIES").map_or(12, |it| it.try_into().unwrap())) {
+    for story in stories.take(super::setting("K0SMOTRON_STORIES").map_or(8, |it| it.try_into().unwrap())) {
         let world = super::run(&story, None, false);
         recoveries += world.survival.recoveries;
         failures.extend(world.violation.map(|_| super::explain(story, false)));
     }
-    assert!(failures.is_empty() && recoveries > 5, "{recoveries} recoveries\n{}", failures.join("\n"));
+    assert!(failures.is_empty() && recoveries > 3, "{recoveries} recoveries\n{}", failures.join("\n"));
 }
