@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use api::HostedCluster;
+use api::defaults::Backend;
+use api::hosted::CertificateType;
 use api::time_to_live::DELETION_PROTECTION;
+use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use futures::future::{join_all, try_join_all};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
@@ -160,26 +162,40 @@ async fn report_volumes(management: &Management, hosted: &Value) {
         .filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty())
         .collect();
     if !kept.is_empty() {
-        let secrets = management.list(&kind::<Secret>(), &own).await.ok();
+        let spec: HostedControlPlaneSpec = serde_json::from_value(hosted["spec"].clone()).unwrap_or_default();
+        let (kind, ca) = (kind::<Secret>(), spec.certificate_secret(name(hosted), CertificateType::Ca));
+        let secrets = tokio::try_join!(management.list(&kind, &own), management.get(&kind, &ca));
+        let secrets = secrets.ok().map(|(generated, ca)| generated.into_iter().chain(ca).collect::<Vec<_>>());
         let names = kept.iter().map(|it| name(it)).collect::<Vec<_>>().join(" ");
-        let what = what_is_kept(&kept, secrets.as_deref());
+        let what = what_is_kept(&spec, name(hosted), &kept, secrets.as_deref());
         output::note(&format!("{what}. To delete that too: {}", management.kubectl("delete pvc", &names)));
     }
 }
 
-/// The PVCs own the copy of the CAs, if there is one. Not everybody may list Secrets.
-fn what_is_kept(claims: &[&Value], secrets: Option<&[Value]>) -> String {
+/// The PVCs own the copy of the CAs, if there is one, and a user's CA has no owner. Not everybody may list Secrets.
+fn what_is_kept(
+    spec: &HostedControlPlaneSpec,
+    cluster: &str,
+    claims: &[&Value],
+    secrets: Option<&[Value]>,
+) -> String {
+    let is_of_etcd = |claim: &&Value| name(claim).starts_with("etcd-data-") && name(claim).contains("-etcd-");
+    if spec.backend() == Backend::Members && !claims.iter().any(is_of_etcd) {
+        return "Its data in etcd is deleted, but the volume with the files of k0s is kept".to_owned();
+    }
+    let Some(secrets) = secrets else { return "Its PVCs are kept".to_owned() };
     let is_copy = |secret: &&Value| {
         let mut owners = items(secret, "/metadata/ownerReferences").iter();
         owners.any(|owner| claims.iter().any(|claim| owner["uid"] == uid(claim)))
     };
-    match secrets.map(|all| all.iter().find(is_copy)) {
-        Some(Some(copy)) => format!("Its data is kept, with its generated CAs in Secret {}", name(copy)),
-        Some(None) => {
-            "Its data is kept, but no copy of its CAs, which its workers and kubeconfigs would need"
-                .to_owned()
-        }
-        None => "Its PVCs are kept".to_owned(),
+    let ca = spec.certificate_secret(cluster, CertificateType::Ca);
+    let stays = |it: &Value| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty();
+    if let Some(copy) = secrets.iter().find(is_copy) {
+        format!("Its data is kept, with its generated CAs in Secret {}", name(copy))
+    } else if secrets.iter().any(|it| name(it) == ca && stays(it)) {
+        format!("Its data is kept, and your CA in Secret {ca} stays in any case")
+    } else {
+        "Its data is kept, but no copy of its CAs, which its workers and kubeconfigs would need".to_owned()
     }
 }
 
@@ -210,14 +226,30 @@ mod tests {
 
     use super::*;
 
+    fn kept(claim: &str, secrets: Option<&[Value]>) -> String {
+        let claim = json!({"metadata": {"name": claim, "uid": "pvc"}});
+        what_is_kept(&HostedControlPlaneSpec::default(), "one", &[&claim], secrets)
+    }
+
     #[test]
     fn kept_cas_are_promised_only_if_a_kept_pvc_owns_them() {
-        let claim = json!({"metadata": {"uid": "pvc"}});
+        const CLAIM: &str = "etcd-data-kmc-one-etcd-0";
         let secret = |name, owner| json!({"metadata": {"name": name, "ownerReferences": [{"uid": owner}]}});
-        let secrets = [secret("one-ca", "cluster"), secret("data-kmc-one-cas", "pvc")];
-        assert!(what_is_kept(&[&claim], Some(&secrets)).ends_with("CAs in Secret data-kmc-one-cas"));
-        assert!(what_is_kept(&[&claim], Some(&secrets[..1])).contains("no copy of its CAs"));
-        assert!(!what_is_kept(&[&claim], None).contains("CAs"));
+        let secrets = [secret("one-ca", "cluster"), secret("etcd-data-kmc-one-etcd-cas", "pvc")];
+        assert!(kept(CLAIM, Some(&secrets)).ends_with("CAs in Secret etcd-data-kmc-one-etcd-cas"));
+        assert!(kept(CLAIM, Some(&secrets[..1])).contains("no copy of its CAs"));
+        assert!(!kept(CLAIM, None).contains("CAs"));
+    }
+
+    #[test]
+    fn the_ca_of_a_user_is_not_reported_as_lost() {
+        let own = [json!({"metadata": {"name": "one-ca"}})];
+        assert!(kept("etcd-data-kmc-one-etcd-0", Some(&own)).contains("your CA in Secret one-ca stays"));
+    }
+
+    #[test]
+    fn a_kept_volume_without_the_database_is_not_called_its_data() {
+        assert!(kept("kmc-one-kmc-one-0", Some(&[])).starts_with("Its data in etcd is deleted"));
     }
 
     #[test]
