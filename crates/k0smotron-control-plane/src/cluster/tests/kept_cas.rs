@@ -8,6 +8,7 @@ use super::settled::{ETCD, condition, settled};
 use super::world::{effects, exposed, named, with_keys, with_spec};
 use crate::cluster::model::facts::{SecretFact, Seen};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::objects::nats;
 use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
@@ -80,7 +81,19 @@ fn nothing_is_copied_for_data_that_goes_with_its_cluster() {
 }
 
 #[test]
-fn cas_of_a_former_release_are_copied_only_at_the_deletion() {
+fn cas_of_a_former_release_are_copied_during_the_next_rollout() {
+    let mut seen = settled(ETCD);
+    seen.origin.annotations.insert(SERVED_AS.into(), seen.origin.served_by("pod"));
+    for (reason, expected) in [("AllReplicasUpToDate", &[][..]), ("NotAllReplicasUpToDate", &[KEEPS_ALL][..])]
+    {
+        let last = serde_json::json!({"type": "ControlPlaneUpToDate", "reason": reason, "lastTransitionTime": seen.now});
+        seen.status.conditions = vec![serde_json::from_value(last).unwrap()];
+        assert_eq!(steps(&seen), expected, "{reason}");
+    }
+}
+
+#[test]
+fn cas_of_a_former_release_are_copied_at_the_deletion() {
     let mut seen = settled(ETCD);
     assert!(steps(&seen).is_empty());
     seen.deleting = true;

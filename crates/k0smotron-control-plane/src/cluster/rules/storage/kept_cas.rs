@@ -5,6 +5,8 @@
 //! what a PVC owns. The copy is made while the cluster runs, because a deletion in the foreground waits for no manager.
 
 use api::hosted::CertificateType;
+use api::reasons::cluster::control_plane_up_to_date as up_to_date;
+use cluster_api::conditions;
 use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
 
 use super::{claims, retention};
@@ -78,12 +80,19 @@ pub fn due(seen: &Observed) -> Option<Vec<CertificateType>> {
         !is_current && copied().all(|ca| secret(*ca).is_some()) && (!seen.deleting || are_trusted(seen))
     } else {
         let is_marked = generated.iter().any(|(_, it)| it.annotation(KEEP_WITH_DATA) == Some("true"));
-        (is_marked || (seen.deleting && !generated.is_empty()))
+        (is_marked || ((seen.deleting || replaces_pods(seen)) && !generated.is_empty()))
             && seen.storage().location() == Location::Claims
             && !rotation::has_lasting_data(seen)
             && data_stays(seen)
     };
     is_due.then(|| generated.into_iter().map(|(ca, _)| ca).collect())
+}
+
+/// Whether pods are being replaced. The CAs of a former release are copied then, so that a manager upgrade writes nothing.
+fn replaces_pods(seen: &Observed) -> bool {
+    let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
+    seen.origin.served().is_some()
+        && last.is_some_and(|it| it.reason == up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE.name)
 }
 
 /// Whether the StatefulSet shows that its pods trust the CAs in the Secrets. A deletion must not assume that without it.
