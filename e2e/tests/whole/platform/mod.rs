@@ -3,7 +3,9 @@
 mod flux;
 mod foreground;
 mod git;
+mod kept_data;
 mod operator;
+pub mod tenant;
 
 use anyhow::{Result, ensure};
 use e2e::bed::{Bed, BedOptions};
@@ -24,7 +26,7 @@ use crate::support::{HOSTED_CONTROL_PLANE, TestRun, answer, kubectl, name};
 
 /// They need a management cluster without providers.
 pub const INSTALLERS: [&str; 2] = ["flux", "operator"];
-pub const LONG: [&str; 2] = ["foreground-hosted", "foreground-machines"];
+pub const LONG: [&str; 4] = ["foreground-hosted", "foreground-machines", "kept-data", "protected"];
 
 /// A hosted cluster, its worker, and a cluster on machines.
 const SHOP: &str = "shop";
@@ -47,6 +49,8 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
     match name {
         "flux" => Box::pin(flux::clusters_follow_their_files(run)).await,
         "operator" => Box::pin(operator::installs_and_upgrades_the_providers(run)).await,
+        "kept-data" => Box::pin(kept_data::serves_its_worker_again(run)).await,
+        "protected" => Box::pin(flux::protected::outlives_its_files(run)).await,
         "foreground-hosted" => Box::pin(foreground::of_hosted_clusters(run)).await,
         _ => Box::pin(foreground::of_clusters_on_machines(run)).await,
     }

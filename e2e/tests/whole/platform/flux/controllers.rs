@@ -61,6 +61,13 @@ impl<'a> Flux<'a> {
         Ok(revision)
     }
 
+    /// Creates the Kustomization that has all others.
+    pub async fn follow_the_fleet(&self) -> Result<()> {
+        let source = json!({"kind": "GitRepository", "name": FLEET});
+        let spec = json!({"interval": "1h", "sourceRef": source, "path": "./flux", "prune": true});
+        self.run.apply(&[self.object(KUSTOMIZATION, FLEET, &spec)]).await
+    }
+
     /// Does what `flux reconcile` does.
     pub async fn reconcile(&self, kind: Kind, name: &str) -> Result<()> {
         let now = reconcile::clock::now().to_string();

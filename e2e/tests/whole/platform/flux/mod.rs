@@ -1,6 +1,7 @@
 //! Flux installs k0smotron and manages clusters, with the manual's Kustomizations.
 
 mod controllers;
+pub mod protected;
 
 use std::fs;
 
@@ -71,9 +72,7 @@ impl Flux<'_> {
         k0s::merge(&mut objects[0]["spec"]["images"][0], json!({"newName": image, "newTag": tag}));
         self.write("flux/k0smotron.yaml", &objects)?;
         self.push(FLEET).await?;
-        let source = json!({"kind": "GitRepository", "name": FLEET});
-        let spec = json!({"interval": "1h", "sourceRef": source, "path": "./flux", "prune": true});
-        self.run.apply(&[self.object(KUSTOMIZATION, FLEET, &spec)]).await?;
+        self.follow_the_fleet().await?;
         self.until_applied(OURS, &revision).await
     }
 
