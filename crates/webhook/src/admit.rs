@@ -33,13 +33,12 @@ struct Kind {
     version: String,
 }
 
-/// The answer to an AdmissionReview, with one more warning; an error if the body is none.
-pub fn review(entry: &Entry, body: &[u8], warning: Option<String>) -> serde_json::Result<String> {
+/// The answer to an AdmissionReview; an error if the body is none.
+pub fn review(entry: &Entry, body: &[u8]) -> serde_json::Result<String> {
     let Review { request } = serde_json::from_slice(body)?;
     let version = Version::named(&request.written_as.version).unwrap_or(Version::V1Beta2);
     let Verdict { refusals, mut warnings } = entry.review(request.object, request.old_object, version);
     takeover::hosted::excuse_additions(&mut warnings, request.object.get());
-    warnings.extend(warning);
     let mut response = json!({"uid": request.uid, "allowed": refusals.is_empty(), "warnings": warnings});
     if !refusals.is_empty() {
         // kubectl prints the causes, other clients the message.

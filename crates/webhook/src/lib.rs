@@ -1,8 +1,8 @@
 //! The webhook server: conversion between the versions of our kinds, admission, and the certificate with which it serves.
 //! The runtime extension uses the same server for its own [`Hooks`].
 //!
-//! Promises: each conversion and refusal follows from its request alone, and waits for no controller. Every process
-//! answers, whether it leads or not. No request fails because the certificate is renewed (P-17) or because the process
+//! Promises: each answer follows from its request alone, so it waits for no controller and tells a stranger nothing. Every
+//! process answers, whether it leads or not. No request fails because the certificate is renewed (P-17) or because the process
 //! ends (P-32).
 //!
 //! Does not know how any kind is reconciled, nor what the objects of an installation are called.
@@ -13,7 +13,6 @@ mod certificate;
 mod convert;
 mod files;
 mod metrics;
-mod newer_snapshot;
 mod peers;
 mod renewal;
 mod server;
@@ -89,13 +88,7 @@ pub fn start(
     let metrics = metrics::Metrics::register(registry);
     let (ready, becomes_ready) = watch::channel(false);
     let certificate = Arc::new(certificate::Served::new(ready, metrics.expiry.clone()));
-    let server = Server::start(
-        options.address,
-        options.tls.config(certificate.clone())?,
-        metrics,
-        hooks,
-        client.clone(),
-    )?;
+    let server = Server::start(options.address, options.tls.config(certificate.clone())?, metrics, hooks)?;
     match options.source {
         Source::Own(own) => tokio::spawn(trust::keep(client, options.service, own, certificate)),
         Source::Files(directory) => tokio::spawn(files::follow(directory, options.service, certificate)),

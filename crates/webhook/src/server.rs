@@ -16,7 +16,6 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use kube::Client;
 use reconcile::clock;
 use rustls::ServerConfig;
 use tokio::sync::Mutex;
@@ -26,7 +25,7 @@ use crate::body::{self, Counted, Refusal};
 use crate::metrics::Metrics;
 use crate::peers::Peer;
 use crate::tls::TlsListener;
-use crate::{Hooks, admit, convert, newer_snapshot};
+use crate::{Hooks, admit, convert};
 
 /// A Service sends new connections to a pod for a second or two after that has got its signal.
 const AFTER_SIGNAL: Duration = Duration::from_secs(5);
@@ -49,7 +48,6 @@ impl Server {
         tls: Arc<ServerConfig>,
         metrics: Metrics,
         hooks: Option<Arc<dyn Hooks>>,
-        client: Client,
     ) -> anyhow::Result<Self> {
         // First, because a runtime panics if it is dropped inside another one.
         let socket = reconcile::listen(address).context("--webhook-port")?.into_std()?;
@@ -59,7 +57,7 @@ impl Server {
             TlsListener::new(tokio::net::TcpListener::from_std(socket)?, tls)
         };
         let draining = CancellationToken::new();
-        let handler = Arc::new(Handler { metrics, draining: draining.clone(), hooks, client });
+        let handler = Arc::new(Handler { metrics, draining: draining.clone(), hooks });
         std::thread::Builder::new()
             .name("webhook".to_owned())
             .spawn(move || runtime.block_on(serve(listener, handler)))?;
@@ -94,7 +92,6 @@ struct Handler {
     metrics: Metrics,
     draining: CancellationToken,
     hooks: Option<Arc<dyn Hooks>>,
-    client: Client,
 }
 
 impl Handler {
@@ -102,7 +99,7 @@ impl Handler {
         let (began, path) = (clock::instant(), request.uri().path().to_owned());
         let answered = match &self.hooks {
             Some(hooks) => call(&**hooks, &path, request.into_body(), peer).await,
-            None => answer(&self.client, &path, request.into_body(), peer).await,
+            None => answer(&path, request.into_body(), peer).await,
         };
         let (status, type_, body) = match answered {
             Ok(answer) => (StatusCode::OK, "application/json", Bytes::from_owner(answer)),
@@ -122,20 +119,19 @@ impl Handler {
     }
 }
 
-async fn answer(client: &Client, path: &str, body: Incoming, peer: &Peer) -> Result<Counted, Refusal> {
+async fn answer(path: &str, body: Incoming, peer: &Peer) -> Result<Counted, Refusal> {
     let (answer, read) = if path == CONVERSION_PATH {
         let read = body::read(body, peer).await?;
         (convert::review(&read.bytes), read)
     } else {
         let entry = ENTRIES.into_iter().find(|entry| entry.path() == path).ok_or_else(not_found)?;
         let read = body::read(body, peer).await?;
-        let warning = newer_snapshot::warning(client, &read.bytes).await;
         // Validation takes much longer, and the API server goes on without it if it has to.
         // A request waits here, where it ends with its connection, and not in the queue of the thread.
         let turn = VALIDATION.lock().await;
         let reviewed = tokio::task::spawn_blocking(move || {
             let _turn = turn;
-            (admit::review(&entry, &read.bytes, warning), read)
+            (admit::review(&entry, &read.bytes), read)
         })
         .await;
         reviewed.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?

@@ -139,7 +139,7 @@ async fn from_an_older_snapshot(run: &TestRun, mut spec: Value, members: usize) 
     run.apply(&[copy]).await?;
     run.delete(CAPI_CLUSTER, SHOP).await?;
     let warnings = create(run, &spec, members).await?;
-    ensure!(warnings.contains(&newer), "apply has not named the newer Snapshot: {warnings}");
+    ensure!(!warnings.contains(&second), "the webhook, which anybody can ask, names a Snapshot: {warnings}");
     run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "Restoring", "Restored", &[&newer]).await?;
     let is_kept = |it: &Value| it["metadata"]["annotations"][KEEP].is_string();
     run.until(SNAPSHOT, &second, "retention spares it", is_kept).await.map(drop)
