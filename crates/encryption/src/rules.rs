@@ -127,7 +127,9 @@ pub fn next(facts: &Facts<'_>) -> Next {
 fn without_keys(facts: &Facts<'_>) -> Next {
     let had_keys = facts.had_keys || facts.servers.iter().any(|it| it.stamp != Keyring::PLAIN);
     match (facts.found, facts.wanted, facts.start) {
-        (Found::Other, ..) if had_keys => unusable(facts, "is damaged"),
+        (Found::Other, ..) if had_keys => {
+            unusable(facts, &format!("is damaged, or has more than {} keys", Keyring::MOST_KEYS))
+        }
         (Found::Nothing, Some(_), None) => Next::AwaitRestore,
         _ if had_keys => unusable(facts, "is missing"),
         (_, None, _) => Next::Off,

@@ -22,6 +22,20 @@ fn a_stored_keyring_opens() {
     assert!(!format!("{ring:?}").contains("AAAA"));
 }
 
+#[test]
+fn a_keyring_has_a_limited_number_of_keys() {
+    let mut ring = Keyring::plain();
+    for count in 1..=Keyring::MOST_KEYS + 1 {
+        let mut key = [0; 32];
+        key[..8].copy_from_slice(&u64::try_from(count).unwrap().to_be_bytes());
+        ring.add(key, 1);
+        if count >= Keyring::MOST_KEYS {
+            let [config, rotation] = texts(&ring);
+            assert_eq!(Keyring::parse(&config, Some(&rotation)).is_some(), count == Keyring::MOST_KEYS);
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(59), ..ProptestConfig::with_cases(128) })]
 

@@ -74,20 +74,26 @@ impl Keyring {
     /// The name for no encryption, and the stamp of an API server without a keyring.
     pub const PLAIN: &str = "identity";
 
+    /// The most keys that are read. A rotation needs two, and each restore adds a few until the next one ends.
+    pub const MOST_KEYS: usize = 1000;
+
     /// The keyring of a cluster that is not encrypted.
     pub fn plain() -> Self {
         let fact = KeyringFact { names: vec![Self::PLAIN.to_owned()], ..KeyringFact::default() };
         Self { fact, keys: BTreeMap::new() }
     }
 
-    /// Reads both entries; `None` if they are not ours or are damaged. Without the second, a rotation follows.
+    /// Reads both entries; `None` if they are not ours, damaged or too large. Without the second, a rotation follows.
     pub fn parse(config: &[u8], rotation: Option<&[u8]>) -> Option<Self> {
         let config: Value = serde_json::from_slice(config).ok()?;
         let fact: KeyringFact = serde_json::from_slice(rotation.unwrap_or(b"{}")).ok()?;
         let mut ring = Self { fact: KeyringFact { names: Vec::new(), ..fact }, keys: BTreeMap::new() };
-        for provider in config["resources"][0]["providers"].as_array()? {
+        for provider in config["resources"][0]["providers"].as_array().filter(|all| all.len() <= 2)? {
             match provider["secretbox"]["keys"].as_array() {
                 Some(keys) => {
+                    if ring.keys.len() + keys.len() > Self::MOST_KEYS {
+                        return None;
+                    }
                     for key in keys {
                         ring.insert(BASE64_STANDARD.decode(key["secret"].as_str()?).ok()?.try_into().ok()?);
                     }

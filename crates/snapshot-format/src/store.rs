@@ -12,6 +12,11 @@ use crate::{Cause, Failure, Hidden, proxy};
 
 /// Stores without regions expect this one in signatures.
 const DEFAULT_REGION: &str = "us-east-1";
+/// The keys of the S3 Secret whose values go into URLs and are scrubbed from messages.
+const SHORT_KEYS: [&str; 5] =
+    ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "proxy", "machineProxy"];
+/// The most KiB of such a value. Session tokens, which are the longest, have a few.
+const LONGEST_VALUE: usize = 32;
 
 /// A bucket, as the user names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +56,11 @@ pub struct Store {
 impl Store {
     /// `secret` gives the values of the S3 Secret.
     pub fn new<'s>(bucket: Bucket<'_>, secret: impl Fn(&str) -> Option<&'s [u8]>) -> Result<Self, Failure> {
+        let is_too_long = |key: &&str| secret(key).is_some_and(|value| value.len() > LONGEST_VALUE << 10);
+        if let Some(key) = SHORT_KEYS.into_iter().find(is_too_long) {
+            let detail = format!("the key {key} must have at most {LONGEST_VALUE} KiB");
+            return Err(Failure::new(Cause::InvalidSetting, detail));
+        }
         let value = |key: &str| secret(key).map(Hidden::of_secret).filter(|it| !it.expose().is_empty());
         let required = |key: &str| {
             value(key)

@@ -36,13 +36,14 @@ pub async fn run(context: Context, concurrency: usize) {
     gauges::register(context.metrics(), hosts.clone());
     let remotes = context.typed::<RemoteMachine>("");
     let (wake, woken) = mpsc::unbounded_channel();
-    // A host that never returns must not take the turn of another one.
+    // A host that never returns must not keep its turn, so `late::Turns` limits connections instead of tasks.
     let tasks = Tasks::new(Semaphore::MAX_PERMITS, wake, context.stop().clone());
     let controller = Arc::new(Pools {
         client: context.client().clone(),
         hosts: hosts.clone(),
         remotes: remotes.clone(),
         tasks,
+        turns: late::Turns::default(),
     });
     let (for_remotes, for_hosts) = (controller.clone(), controller.clone());
     let triggers = Triggers::new()
@@ -78,6 +79,7 @@ pub(crate) fn in_namespace<P: Clone + Send + Sync + 'static, K, T: PartialEq>(
 struct Pools {
     client: kube::Client,
     tasks: Arc<Tasks>,
+    turns: late::Turns,
     hosts: Cache<PooledRemoteMachine>,
     /// All of them, because one that the watch filter leaves to another manager occupies its host all the same.
     remotes: Cache<RemoteMachine>,

@@ -22,6 +22,16 @@ fn a_certificate_is_read_however_it_was_pasted() {
 }
 
 #[test]
+fn a_value_for_urls_has_a_limited_size() {
+    let longest = "a".repeat(LONGEST_VALUE << 10);
+    assert!(store("", &[("AWS_SESSION_TOKEN", &longest), ("ca.crt", &longest.repeat(8))]).is_ok());
+    for key in SHORT_KEYS {
+        let failure = store("", &[(key, &format!("{longest}a"))]).unwrap_err();
+        assert_eq!(failure.detail, format!("the key {key} must have at most 32 KiB"));
+    }
+}
+
+#[test]
 fn addressing_is_chosen_in_the_secret() {
     for (endpoint, style, expected) in [
         ("https://s.example:9000/", "Virtual\n", "https://b.s.example:9000/any?"),

@@ -6,6 +6,7 @@ use api::{PooledRemoteMachine, RemoteMachine};
 use kube::ResourceExt as _;
 use reconcile::Key;
 
+use super::turns::Queue;
 use super::{Action, Pending, input, is_silence};
 use crate::failure::{Failure, Reason};
 use crate::host::{Access, CleanUp, CleanedUp, Leave, clean_up};
@@ -36,12 +37,13 @@ pub(in crate::pool) async fn act(
         )
     });
     let job = job(pending, &remote);
+    let queue = pools.turns.of(&host.namespace().unwrap_or_default());
     let work = if action == Action::Await { Work::LogIn } else { Work::CleanUp };
     pools.tasks.start(key, &host.uid().unwrap_or_default(), work, &input(host), None, |_| async move {
         if action == Action::Await {
-            return until_it_answers(&access?).await;
+            return until_it_answers(&access?, &queue).await;
         }
-        Ok(match Box::pin(clean_up(&access?, &job)).await? {
+        Ok(match queue.run(Box::pin(clean_up(&access?, &job))).await? {
             CleanedUp::Clean(remarks) => State::Cleaned { remarks },
             CleanedUp::K0sLeft(_) => State::K0sLeft,
             CleanedUp::NotOurs { why, in_use } => State::NotOurs { why, in_use },
@@ -50,9 +52,9 @@ pub(in crate::pool) async fn act(
     Ok(true)
 }
 
-async fn until_it_answers(access: &Access) -> Result<State, Failure> {
+async fn until_it_answers(access: &Access, queue: &Queue) -> Result<State, Failure> {
     loop {
-        match Connection::open(&access.target, &access.trust, &access.key).await {
+        match queue.run(Box::pin(Connection::open(&access.target, &access.trust, &access.key))).await {
             Err(failure) if is_silence(&failure) => tokio::time::sleep(PAUSE).await,
             opened => {
                 opened?.close().await;

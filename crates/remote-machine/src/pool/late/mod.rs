@@ -4,6 +4,7 @@
 mod act;
 #[cfg(test)]
 mod tests;
+mod turns;
 
 use api::reasons::pooled_remote_machine::{clean, events};
 use api::remote_machine::CleanUpPolicy;
@@ -22,6 +23,7 @@ use crate::machine::retry;
 use crate::names::{NOT_CLEAN, PENDING_CLEAN_UP};
 use crate::tasks::{State, Task, Work};
 pub(super) use act::act;
+pub(super) use turns::Turns;
 
 /// What only the deleted RemoteMachine knew. Login and commands come from the spec, where users can correct them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
