@@ -23,7 +23,7 @@ replicas: 1
 # These are merged into the requests and limits of the release.
 resources: {}
 nodeSelector: {}
-# These are added to the toleration for nodes of the control plane.
+# These take precedence over the built-in ones: control plane nodes, and ten seconds on an unreachable node.
 tolerations: []
 affinity: {}
 priorityClassName: ""

@@ -8,7 +8,8 @@
   {{- $_ := set $container "image" (printf "%s:%s" $repository ($values.image.tag | default (trimPrefix ":" $released))) }}
   {{- $_ := mergeOverwrite $container.resources ($values.resources | default dict) }}
   {{- $_ := mergeOverwrite $pod.nodeSelector ($values.nodeSelector | default dict) }}
-  {{- $_ := set $pod "tolerations" (concat $pod.tolerations ($values.tolerations | default list)) }}
+  {{- /* Kubernetes evicts by the first toleration that matches a taint. */}}
+  {{- $_ := set $pod "tolerations" (concat ($values.tolerations | default list) $pod.tolerations) }}
   {{- range $field, $value := $values.podSecurityContext }}{{ $_ := set $pod.securityContext $field $value }}{{ end }}
   {{- range $field, $value := $values.securityContext }}{{ $_ := set $container.securityContext $field $value }}{{ end }}
 

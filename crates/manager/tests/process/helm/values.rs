@@ -103,7 +103,8 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
             ("containers/0/securityContext/capabilities/drop/0", json!("ALL")),
             ("imagePullSecrets/0/name", json!("s")),
             ("nodeSelector", json!({"a": "b", "kubernetes.io/os": "linux"})),
-            ("tolerations/2/key", json!("t")),
+            ("tolerations/0/key", json!("t")),
+            ("tolerations/2/key", json!("node.kubernetes.io/unreachable")),
             ("priorityClassName", json!("p")),
             ("affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0/weight", json!(100)),
         ] {
