@@ -23,7 +23,8 @@ const IN_EVERY_CLOUD: &[&str] = &[
 
 /// Page, kind of block, and headings.
 const USED: &[(&str, &str, &[&str])] = &[
-    ("README.md", RUN, &["Install it in your cluster", "With Cluster API"]),
+    ("README.md", RUN, &["Install it in your cluster", "Create a cluster from a class"]),
+    ("README.md", RUN, &["Give each CI job a cluster"]),
     ("docs/adoption.md", RUN, &["Import the keys", "Read the report", "Confirm"]),
     ("docs/adoption.md", "yaml", &["Describe the cluster", "Describe each host"]),
     ("docs/audit.md", "yaml", &["Rules"]),
@@ -34,6 +35,7 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/backup.md", RUN, &["Setup"]),
     ("docs/certificates.md", RUN, &["New CAs"]),
     ("docs/certificates.md", "text", &["New CAs"]),
+    ("docs/cluster-classes.md", "yaml", &["Safeguards"]),
     ("docs/gitops.md", OTHER_YAML, &["Installing with Flux", "Clusters with Flux"]),
     ("docs/migrate-from-go.md", RUN, &["Check", "Switch", "Verify", "Go back"]),
     ("docs/production.md", RUN, &["Create it", "Lose the data", "Get it back"]),
@@ -48,6 +50,7 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/security.md", "yaml", &["OIDC", "Hosted control planes"]),
     ("docs/security.md", OTHER_YAML, &["Control planes on machines"]),
     ("docs/tutorials/ci-jobs.md", RUN, &["An account for the jobs", "The job", "Workers and your own image"]),
+    ("docs/tutorials/ci-jobs.md", RUN, &["The class and the Role", "The pipeline"]),
     ("docs/tutorials/ci-jobs.md", OTHER_YAML, &["GitHub Actions", "GitLab CI"]),
     ("docs/tutorials/first-cluster.md", RUN, &["Create a cluster", "Use it", "Look at it", "Delete it"]),
     ("docs/vsphere.md", RUN, IN_EVERY_CLOUD),
