@@ -10,6 +10,7 @@ mod control_plane;
 mod host;
 mod hosted;
 mod join_token_request;
+mod max_size;
 mod remote_machine;
 mod routing;
 mod s3;

@@ -27,6 +27,7 @@ pub mod kinds;
 pub mod kstatus;
 pub mod pooled_remote_machine;
 pub mod quantity;
+pub mod quorum;
 pub mod reasons;
 pub mod records;
 pub mod remote_cluster;

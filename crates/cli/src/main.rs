@@ -22,6 +22,7 @@ mod object;
 mod output;
 mod personal;
 mod preflight;
+mod recover;
 mod restore;
 mod signals;
 mod support;
@@ -73,6 +74,8 @@ enum Command {
     Backup(backup::Options),
     /// Replaces the data of a cluster with that of a Snapshot
     Restore(restore::Options),
+    /// Restarts a hosted etcd that has lost its quorum from its most advanced member
+    Recover(recover::Options),
     /// Writes objects, events and logs to an archive, and removes the secrets that it recognises
     SupportBundle(support::Options),
     /// Converts manifests from v1beta1 to v1beta2
@@ -132,6 +135,7 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
         Command::Token(options) => token::run(&connect()?, &options).await?,
         Command::Backup(options) => backup::run(&connect()?, &options).await?,
         Command::Restore(options) => restore::run(&connect()?, &options).await?,
+        Command::Recover(options) => recover::run(&connect()?, &options).await?,
         Command::SupportBundle(options) => support::run(&connect()?, &options).await?,
         Command::Convert(options) => convert::run(&options)?,
     }

@@ -55,6 +55,12 @@ sections:
     place: Annotation on any object that k0smotron reconciles
     value: any
     effect: Stops reconciling the object. Only its `Paused` condition is still written.
+  - name: k0smotron.io/give-up-features
+    place: Annotation on the object that the condition `Paused` names
+    value: the features shown in that message
+    effect: >-
+      After a [rollback](../upgrade.md#rolling-back), lets the manager work without these features. **It undoes what they have set up.**
+      A manager that records a new feature there removes the annotation.
   - name: cluster.x-k8s.io/watch-filter
     place: Label on any object that k0smotron reconciles
     value: a manager's `--watch-filter`
@@ -91,6 +97,12 @@ sections:
     effect: >-
       Replaces the member and **deletes its PVC**; the new member copies the data from the others. A pod name takes effect
       once, so remove the annotation before you use the same name again.
+  - name: k0smotron.io/recover-etcd
+    place: Annotation on a `k0smotron.io` Cluster, also one that a K0smotronControlPlane owns
+    value: the value of `status.etcd.recovery.confirmation`
+    effect: >-
+      [Restarts an etcd without a quorum](../lost.md#a-hosted-etcd-has-lost-its-quorum) from its most advanced member, and then
+      **deletes the other members' PVCs**. The value applies to this loss only.
   - name: k0smotron.io/reuse-volumes
     place: *hosted
     value: &true '`"true"`'
@@ -99,7 +111,7 @@ sections:
     place: Annotation on a generated CA Secret of a hosted control plane
     value: *true
     effect: >-
-      Copies the [CAs for kept PVCs](../storage.md#the-cas-of-kept-data) now, and not only when the cluster is deleted. The manager
+      Copies the [CAs for kept PVCs](../storage.md#the-cas-of-kept-data) now, and not only at its next rollout or deletion. The manager
       sets it on the CAs that it generates.
   - name: k0smotron.io/start-empty
     place: *hosted
@@ -113,6 +125,12 @@ sections:
     effect: >-
       Set by the manager after a [restore under another name](../restore.md#into-a-new-cluster). Copy it to a Cluster that
       reuses those volumes. **With any other value the cluster looks empty.**
+  - name: k0smotron.io/grown-size
+    place: *hosted
+    value: a size such as `4Gi`
+    effect: >-
+      Set by the manager when the volumes with the database have [grown by themselves](../storage.md#volumes-that-grow-by-themselves).
+      It counts in place of a smaller size in the spec.
   - name: k0smotron.io/skip-route-check
     place: *hosted
     value: *true
@@ -205,9 +223,14 @@ sections:
     value: the one that the condition `CertificatesAvailable` shows
     effect: >-
       Replaces all [CAs](../certificates.md). **Workers must join again, and old kubeconfigs stop working.**
+  - name: k0smotron.io/skip-snapshot
+    place: Annotation on a control plane
+    value: the one that the condition shows, such as `v1.36`, `etcd-3.7` or `deletion`
+    effect: >-
+      Lets that upgrade or the deletion go on [without its Snapshot](../backup.md#before-an-upgrade-or-a-deletion).
   - name: k0smotron.io/snapshot-trigger
     place: Label on a Snapshot
-    value: "`scheduled`, `final` or `settings`, set by the manager"
+    value: "`scheduled`, `final`, `settings`, or `before-` and an occasion, set by the manager"
     effect: >-
       Lets [retention](../backup.md#retention) delete the Snapshot. Remove it to keep the Snapshot.
   - name: k0smotron.io/keep
@@ -299,6 +322,7 @@ records:
 - k0smotron.io/etcd-upgrade-from
 - k0smotron.io/failed-domains
 - k0smotron.io/failed-template
+- k0smotron.io/features
 - k0smotron.io/finalizer
 - k0smotron.io/former-endpoint
 - k0smotron.io/former-not-after

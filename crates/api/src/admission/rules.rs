@@ -77,6 +77,7 @@ fn hosted(
         _ => {}
     }
     all.extend(nats_advice(spec));
+    all.extend(spec.max_size_advice());
     all.extend(data_loss::warnings(spec));
     all.extend(super::backup::hosted(spec));
     all

@@ -141,6 +141,9 @@ pub struct EtcdStatus {
     /// When the members were last checked by the rule of `defragJob`, and defragmented if necessary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_defragmentation: Option<Time>,
+    /// While the quorum is lost: how far each member has got, and from which one etcd can restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<crate::quorum::RecoveryOffer>,
 }
 
 /// A member of the etcd cluster.

@@ -33,8 +33,8 @@ reasons! {
             remedy: "",
         }
         RESTORING "Restoring" {
-            meaning: "The cluster is down while a Snapshot is restored.",
-            next: "The condition Restoring tells how far that is.",
+            meaning: "The cluster is down while a Snapshot is restored, or while etcd restarts from one member.",
+            next: "The condition Restoring or EtcdHealthy tells how far that is.",
             remedy: "",
         }
         NOT_FOUND "NotFound" {
@@ -337,6 +337,16 @@ reasons! {
             remedy: "If that takes long, read the events of the PVC that the message names. Storage that \
                      grows only while it is detached is not supported.",
         }
+        TAKING_SNAPSHOT "TakingSnapshot" {
+            meaning: "A minor upgrade waits for the Snapshot that spec.backup.before asks for.",
+            next: "It goes on as soon as that Snapshot is stored.",
+            remedy: "",
+        }
+        SNAPSHOT_FAILED "SnapshotFailed" {
+            meaning: "A minor upgrade waits, because the Snapshot that spec.backup.before asks for has failed.",
+            next: "The controller requests another one within ten minutes, and keeps the pods running.",
+            remedy: "Remove the cause that the message names, or set the annotation that it gives to go on without a Snapshot.",
+        }
         UPGRADE_BLOCKED "UpgradeBlocked" {
             meaning: "The version in the spec cannot follow the one that runs, or the nodes must be upgraded \
                       or asked first.",
@@ -387,7 +397,13 @@ reasons! {
         QUORUM_LOST "QuorumLost" {
             meaning: "Too few members are Ready, so etcd accepts no writes.",
             next: "The controller changes nothing in etcd until enough members are Ready.",
-            remedy: "Bring back the pods of etcd with their volumes, or restore a backup.",
+            remedy: "Bring back the pods of etcd with their volumes. If those are lost, restart from a surviving member with \
+                     kubectl k0smotron recover, or restore a backup.",
+        }
+        RECOVERING "Recovering" {
+            meaning: "etcd has lost its quorum, and restarts from one member, as a user has asked.",
+            next: "When the API is back, the controller deletes the other members' PVCs, and adds new members.",
+            remedy: "",
         }
         MEMBERSHIP_UNKNOWN "MembershipUnknown" {
             meaning: "There is data of etcd but no record of its members, and no member answers. Or etcd no \
@@ -501,6 +517,16 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
+        TAKING_SNAPSHOT "TakingSnapshot" {
+            meaning: "The deletion waits for the Snapshot that spec.backup.before asks for.",
+            next: "It goes on as soon as that Snapshot is stored.",
+            remedy: "",
+        }
+        SNAPSHOT_FAILED "SnapshotFailed" {
+            meaning: "The deletion waits, because the Snapshot that spec.backup.before asks for has failed.",
+            next: "The controller requests another one within ten minutes, and deletes nothing.",
+            remedy: "Remove the cause that the message names, or set the annotation that it gives to go on without a Snapshot.",
+        }
         WAITING_FOR_HOSTING_CLUSTER "WaitingForHostingCluster" {
             meaning: "The cluster is being deleted, but its hosting cluster cannot be used.",
             next: "After 15 minutes the deletion ends, and leaves the objects there.",
@@ -595,11 +621,11 @@ reasons! {
                      for a quota, set spec.resources and spec.storage.etcd.resources.",
         }
         EXPANSION_NOT_ALLOWED "ExpansionNotAllowed" {
-            meaning: "The spec asks for larger volumes, but their storage class, a quota or a policy does \
-                      not allow that.",
+            meaning: "The spec asks for larger volumes, or the database needs them within maxSize, but their \
+                      storage class, a quota or a policy does not allow that.",
             next: "The controller leaves what has not grown yet as it is, and asks again every minute.",
             remedy: "Remove the cause that the message names, for example by setting allowVolumeExpansion in \
-                     the storage class, or set the size back.",
+                     the storage class. Or set the size back, or remove maxSize.",
         }
         APPLY_FAILED "ApplyFailed" {
             meaning: "An object could not be written, or somebody else has created one with a name that this \
@@ -747,6 +773,11 @@ reasons! {
     }
 
     events {
+        DELETED_WITHOUT_SNAPSHOT "DeletedWithoutSnapshot" {
+            meaning: "The Snapshot that spec.backup.before asks for was not taken, because the database was gone or went at once, as in a foreground deletion.",
+            next: "The deletion ends, and earlier Snapshots stay.",
+            remedy: "Delete clusters in the background.",
+        }
         CAS_REPLACED "CAsReplaced" {
             meaning: "The cluster has new CAs, as the annotation k0smotron.io/replace-cas asks.",
             next: "The old kubeconfigs and tokens are refused.",
@@ -817,6 +848,11 @@ reasons! {
         MEMBER_LOST "MemberLost" {
             meaning: "A member of etcd has lost its data.",
             next: "The controller removes it from etcd, and it joins again with an empty volume.",
+            remedy: "",
+        }
+        QUORUM_RECOVERED "QuorumRecovered" {
+            meaning: "The data of one member has become that of a new etcd. Writes that only other members had are lost.",
+            next: "The controller starts that member and the API servers, and then adds new members.",
             remedy: "",
         }
         DEFRAGMENTED "Defragmented" {
@@ -896,6 +932,11 @@ reasons! {
             meaning: "Generated objects had lost their owner, as after a restore from a backup.",
             next: "They belong to the cluster again.",
             remedy: "Nothing.",
+        }
+        VOLUMES_GROWN "VolumesGrown" {
+            meaning: "The volumes with the database have grown by themselves, as maxSize allows.",
+            next: "New volumes get that size too. Members of etcd restart one at a time to use the space.",
+            remedy: "Nothing, unless the message says that they cannot grow further.",
         }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",

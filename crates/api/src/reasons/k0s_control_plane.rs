@@ -170,6 +170,16 @@ reasons! {
             next: "The controller keeps all Machines.",
             remedy: "Use three replicas, or a version that the message names.",
         }
+        TAKING_SNAPSHOT "TakingSnapshot" {
+            meaning: "A minor upgrade or the deletion waits for the Snapshot that spec.backup.before asks for.",
+            next: "It goes on as soon as that Snapshot is stored.",
+            remedy: "",
+        }
+        SNAPSHOT_FAILED "SnapshotFailed" {
+            meaning: "A minor upgrade or the deletion waits, because the Snapshot that spec.backup.before asks for has failed.",
+            next: "The controller requests another one within ten minutes.",
+            remedy: "Remove the cause that the message names, or set the annotation that it gives to go on without a Snapshot.",
+        }
         ROLLOUT_PAUSED "RolloutPaused" {
             meaning: "Machines are outdated, and a user has paused rollouts.",
             next: "The controller only scales and repairs.",
@@ -314,6 +324,21 @@ reasons! {
             meaning: "One is missing or cannot be used.",
             next: "The controller generates it only if the cluster is new.",
             remedy: "Restore the Secret that the message names.",
+        }
+    }
+
+    condition certificates_renewed "CertificatesRenewed" {
+        tells: "Present and False only while the certificates of a controller expire soon and you have to renew them.",
+
+        RESTART_NEEDED "RestartNeeded" {
+            meaning: "The certificates of a controller expire soon, and k0s issues new ones only when it starts.",
+            next: "When the certificates expire, the controller stops serving the API.",
+            remedy: "Restart k0s on the host (`systemctl restart k0scontroller`), wait until it works, and run the command in the message. Repeat that for each controller.",
+        }
+        REPLACEMENT_NEEDED "ReplacementNeeded" {
+            meaning: "The certificates of a controller expire soon, and this control plane renews them only by replacing Machines.",
+            next: "When the certificates expire, the controller stops serving the API.",
+            remedy: "Set `rollout.after` to the current time. To have it done every year, set `rollout.before.certificatesExpiryDays`.",
         }
     }
 
@@ -631,6 +656,11 @@ reasons! {
     }
 
     events {
+        DELETED_WITHOUT_SNAPSHOT "DeletedWithoutSnapshot" {
+            meaning: "The Snapshot that spec.backup.before asks for was not taken, because the database was gone or went at once, as in a foreground deletion.",
+            next: "The deletion ends, and earlier Snapshots stay.",
+            remedy: "Delete clusters in the background.",
+        }
         MACHINE_CREATED "MachineCreated" {
             meaning: "The controller has created a Machine.",
             next: "It waits until that has joined.",
@@ -674,7 +704,7 @@ reasons! {
         CERTIFICATES_EXPIRING "CertificatesExpiring" {
             meaning: "The certificates that k0s issued on a controller expire soon.",
             next: "The controllers are restarted in turn, unless the message says why not.",
-            remedy: "Otherwise restart k0s on the hosts, or replace the Machines.",
+            remedy: "If the condition CertificatesRenewed is False, follow its remedy.",
         }
         RESTART_STARTED "RestartStarted" {
             meaning: "The controller has created a Plan that restarts one controller.",

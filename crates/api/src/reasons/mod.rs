@@ -149,7 +149,7 @@ const EVERY_KIND: KindReasons = KindReasons {
         ConditionType {
             name: conditions::PAUSED,
             tells: "Whether controllers leave the object alone.",
-            reasons: &[reason::PAUSED, reason::NOT_PAUSED],
+            reasons: &[reason::PAUSED, reason::UNKNOWN_FEATURE, reason::FEATURE_PRUNED, reason::NOT_PAUSED],
         },
         ConditionType {
             name: conditions::RECONCILED,

@@ -93,9 +93,9 @@ reasons! {
             remedy: "Check the condition Available, and the Snapshots that are not Ready.",
         }
         SNAPSHOTS_UNAVAILABLE "SnapshotsUnavailable" {
-            meaning: "The manager cannot watch Snapshots.",
+            meaning: "The manager cannot watch Snapshots, or Jobs in the hosting cluster.",
             next: "No snapshot is taken until it can.",
-            remedy: "Install the CRDs and roles of this release.",
+            remedy: "Install the CRDs and roles of this release, and in a hosting cluster install/hosting-roles.yaml.",
         }
     }
 

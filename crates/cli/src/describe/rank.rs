@@ -60,6 +60,8 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
             "NodeAddress",
             "QuorumInOnePlace",
             "UnevenlySpread",
+            "RestartNeeded",
+            "ReplacementNeeded",
             "AlmostFull",
             "Insecure",
             "NotUpToDate",

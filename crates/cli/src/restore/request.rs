@@ -47,7 +47,12 @@ pub fn with_variable(cluster: &Value, restore: &Value) -> Option<Vec<Value>> {
 }
 
 /// The UID keeps the change from another cluster that has taken the name.
-async fn patch(management: &Management, kind: &ApiResource, object: &Value, mut change: Value) -> Result<()> {
+pub async fn patch(
+    management: &Management,
+    kind: &ApiResource,
+    object: &Value,
+    mut change: Value,
+) -> Result<()> {
     change["metadata"]["uid"] = json!(uid(object));
     let patched =
         management.api(kind).patch(name(object), &PatchParams::default(), &Patch::Merge(change)).await;

@@ -59,6 +59,7 @@ impl Report<'_> {
             (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
         all.push(self.certificates());
+        all.extend(crate::rules::certificates::condition(observed));
         all.extend(tunnel::condition(observed));
         all.extend(verdicts.endpoint);
         all.extend(

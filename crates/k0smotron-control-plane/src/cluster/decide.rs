@@ -7,13 +7,15 @@
 //!    first. PVCs that stay are first made independent of the StatefulSets, and the others are deleted. Then remove the
 //!    finalizer (H-56). PVCs that stay have a copy of the CAs by then (H-9). With `--cascade=orphan`, only remove the
 //!    finalizer. etcd stays while the pods of the control plane stop, for a limited time (H-101).
+//!    With `spec.backup.before`, all of that waits for a Snapshot: see `plan/before.rs` (H-122).
 //! 2. The spec is invalid, or has a host name of another cluster: follow the last valid one (H-3). Without one, write
 //!    nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
 //!    (H-7): write nothing. An object without our labels is found only when a new cluster tries to create it, so the
 //!    objects before it may exist by then.
 //! 4. A restore, a final Snapshot or new CAs need a write: see `rules/recovery`. While they wait, the cluster is
-//!    kept down as in a hibernation.
+//!    kept down as in a hibernation. So it is for the recovery of a lost quorum, which comes first: see
+//!    `rules/etcd/regain.rs` (H-124).
 //!    The data is gone: stay down until it is back, or a user gives it up (H-73).
 //!    There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //!    Objects come back from a backup: wait for the others, and then take them back (H-75).
@@ -244,6 +246,7 @@ impl Step {
             Self::StayDown if situation.wanted.runs_nats() => Disruption::DiscardData,
             Self::StayDown => Disruption::ScaleToZero(situation.database()),
             Self::StartEmpty | Self::Recover(DataStep::DeleteClaims) => Disruption::DiscardData,
+            Self::Recover(DataStep::Quorum(step)) => step.disruption()?,
             Self::Refuse(..)
             | Self::Recover(_)
             | Self::TakeBack
@@ -434,6 +437,9 @@ fn wait(situation: &Situation<'_>) -> Step {
     }
     if let Some(message) = &situation.blocked {
         return wait(control_plane_up_to_date::UPGRADE_BLOCKED.name, message);
+    }
+    if let Some(held) = &situation.held_upgrade {
+        return wait(held.reason.name, &held.wait.message);
     }
     if let Some(growth) = situation.growths.first() {
         return wait(control_plane_up_to_date::VOLUMES_GROWING.name, &growth.message());

@@ -93,6 +93,19 @@ pub async fn run(context: Context, options: Options) {
     reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
 }
 
+/// Whether an effect writes to the management cluster even if the pods run in a hosting cluster.
+fn stays_in_management_cluster(seen: &Observed, effect: &Effect<Action>) -> bool {
+    match effect {
+        Effect::AddFinalizer | Effect::RemoveFinalizer => true,
+        Effect::Create(object) => object.types.as_ref().is_some_and(|types| types.kind == "Snapshot"),
+        Effect::Delete { what, .. } | Effect::Patch { what, .. } => {
+            what.resource.group == "k0smotron.io"
+                || (what.resource.kind == "Secret" && seen.names().is_in_management_cluster(&what.name))
+        }
+        _ => false,
+    }
+}
+
 /// The controller.
 struct Clusters {
     here: Arc<Hosted>,
@@ -148,17 +161,7 @@ impl Controller for Clusters {
     }
 
     fn place<'a>((seen, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
-        match effect {
-            Effect::AddFinalizer | Effect::RemoveFinalizer => None,
-            Effect::Delete { what, .. } | Effect::Patch { what, .. }
-                if what.resource.group == "k0smotron.io"
-                    || (what.resource.kind == "Secret"
-                        && seen.names().is_in_management_cluster(&what.name)) =>
-            {
-                None
-            }
-            _ => Some(&hosted.context),
-        }
+        (!stays_in_management_cluster(seen, effect)).then_some(&hosted.context)
     }
 
     /// An object that the API server finds invalid means an error in the spec. A taken node port has a condition of its

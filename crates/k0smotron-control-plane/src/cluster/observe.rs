@@ -12,6 +12,7 @@ mod from_go;
 mod health;
 mod members;
 mod placement;
+mod quorum;
 mod records;
 mod recovery;
 mod refused_pods;
@@ -37,6 +38,7 @@ use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
+use super::model::quorum::pod_stem;
 use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::former;
@@ -83,6 +85,7 @@ pub(super) async fn observe(
         Extent::Obstructed(_) => {}
         Extent::Deletion => {
             hosted.management.monitors.forget(&reconcile.key);
+            reader.read_before(&mut seen).await;
             // A StatefulSet of somebody else must not be deleted.
             seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
             seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
@@ -112,6 +115,7 @@ impl Reader<'_> {
         self.read_nodes(seen).await;
         foreign_objects::set_aside(seen);
         self.read_recovery(seen).await?;
+        self.read_before(seen).await;
         let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
         self.read_secrets(seen, &parts).await?;
         self.read_pending_snapshot(seen).await?;
@@ -120,11 +124,13 @@ impl Reader<'_> {
 
     async fn read_what_runs(&self, seen: &mut Observed) -> anyhow::Result<()> {
         self.read_unwatched_claim(seen).await?;
-        self.try_growths(seen).await?;
         seen.missing_pods = self.try_missing_pods(seen).await;
         seen.placement = self.read_placement(seen).await;
         self.read_members(seen).await?;
+        self.read_survivors(seen).await?;
         self.read_databases(seen).await?;
+        // A measurement may start a growth.
+        self.try_growths(seen).await?;
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
         self.read_health(seen);
@@ -168,6 +174,8 @@ impl Reader<'_> {
         // Other pods may have the same labels, such as those of Go's defragmentation Job.
         let (control_plane, etcd) = (names.control_plane(), names.etcd());
         (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
+        let of_recovery = pod_stem(&names);
+        seen.recovery.quorum.pods = seen.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
         seen.pods.retain(|pod| pod.stem() == control_plane);
         let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
         seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));

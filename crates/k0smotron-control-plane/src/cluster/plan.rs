@@ -1,6 +1,7 @@
 //! What follows from the decided step: effects, status, events, and when to look again.
 
 pub(super) mod action;
+mod before;
 mod data;
 mod disrupt;
 mod from_go;
@@ -9,6 +10,7 @@ mod keyring;
 mod objects;
 mod prune;
 mod prune_routes;
+mod quorum;
 mod recovery;
 mod tracking;
 
@@ -58,7 +60,7 @@ pub fn plan(seen: &Observed) -> ClusterPlan {
         return plan;
     }
     if seen.deleting {
-        return delete(seen, &decide::deletion(seen));
+        return before::deletion(seen).unwrap_or_else(|| delete(seen, &decide::deletion(seen)));
     }
     // The last valid spec is followed although this release may find an error in it.
     let errors = if seen.followed.is_current() { validation::errors(seen) } else { Vec::new() };
@@ -157,7 +159,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     let ends_pods = plan.all_effects().any(|effect| disrupt::ends_pods(seen, effect));
     plan.disruptive |= ends_pods;
     keyring::accompany(&mut plan, situation, &step);
+    quorum::accompany(&mut plan, situation);
     recovery::accompany(&mut plan, situation, &step);
+    before::accompany(&mut plan, situation, &step);
     plan.effects.extend(recovery::record_cas(situation));
     if !plan.disruptive && !seen.recovery.is_paused {
         plan.independent.extend(tracking::removals(seen));
@@ -401,6 +405,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     }
     if *deletion == Deletion::RemoveFinalizer {
         plan.events.extend(keyring::kept(seen).into_iter().chain(keyring::cas_kept(seen)));
+        plan.events.extend(before::missed(seen));
         let kept: Vec<_> = retention::kept(seen).map(|claim| claim.name.as_str()).collect();
         if !kept.is_empty() {
             let message = format!("these PVCs stay: {}", kept.join(", "));

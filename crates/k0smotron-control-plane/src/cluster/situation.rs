@@ -1,8 +1,10 @@
 //! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
 
+mod before;
 mod blockers;
 pub mod former_routes;
 mod pods;
+mod quorum;
 mod templates;
 
 use std::collections::BTreeMap;
@@ -35,6 +37,7 @@ use super::rules::mode::Mode;
 use super::rules::permits::{Set, Urgency};
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{correction, hibernation, rollback, upgrade};
+use super::rules::recovery::before::HeldUpgrade;
 use super::rules::recovery::phases::Recovery;
 use super::rules::recovery::{new_cas, request};
 use super::rules::rotation;
@@ -69,6 +72,8 @@ pub struct Situation<'a> {
     pub(super) rotation: encryption::Next,
     /// Why the version of the spec is not followed.
     pub blocked: Option<String>,
+    /// The upgrade that waits for its Snapshot.
+    pub(super) held_upgrade: Option<HeldUpgrade>,
     /// The pod template of the control plane, once it can be built.
     pub template: Option<Template>,
     /// The pod template of etcd.
@@ -140,6 +145,7 @@ impl<'a> Situation<'a> {
             certificates,
             kubeconfig: None,
             blocked,
+            held_upgrade: None,
             template: None,
             etcd_template: None,
             templates_held_back: false,
@@ -160,7 +166,7 @@ impl<'a> Situation<'a> {
         // Without a Ready pod no handshake is tried.
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
-        if let Err(error) = situation.choose_templates() {
+        if let Err(error) = situation.choose_templates().and_then(|()| situation.hold_for_snapshot()) {
             if seen.followed.is_current() {
                 return Err(vec![error]);
             }
@@ -177,6 +183,7 @@ impl<'a> Situation<'a> {
         situation.sooner(owners::quiet_at(seen));
         situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
         situation.derive_membership();
+        situation.derive_quorum_recovery();
         situation.mode = situation.derive_mode();
         situation.derive_replicas();
         situation.restart = situation.next_restart(Set::ControlPlane);

@@ -6,6 +6,7 @@ pub mod events;
 mod hazards;
 mod health;
 pub mod patience;
+mod quorum;
 mod recovery;
 
 use api::hosted::{
@@ -38,6 +39,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     let mut conditions = conditions::of(situation, step);
     conditions.extend(hazards::of(situation));
     conditions.extend(situation.rotation.condition());
+    quorum::add(situation, &mut conditions);
     let mut status = with_counts(seen);
     status.restore = recovery::add(situation, &mut conditions);
     status.health = health::add(situation, &mut conditions);
@@ -120,7 +122,8 @@ fn etcd(situation: &Situation<'_>, step: &Step) -> EtcdStatus {
         Step::Defragment(Defragment::Done(_)) => Some(Time(situation.seen.now)),
         _ => situation.seen.status.etcd.as_ref().and_then(|etcd| etcd.last_defragmentation.clone()),
     };
-    let mut status = EtcdStatus { last_defragmentation, ..EtcdStatus::default() };
+    let recovery = situation.recovery_offer();
+    let mut status = EtcdStatus { last_defragmentation, recovery, ..EtcdStatus::default() };
     let Some(membership) = &situation.membership else { return status };
     status.shrinking_since = membership.shrinking_since(situation.seen).map(Time);
     let Some(record) = &membership.record else { return status };

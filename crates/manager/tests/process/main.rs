@@ -11,6 +11,7 @@ mod diagnostics;
 mod example_files;
 mod examples;
 mod extension;
+mod features;
 mod forbidden;
 mod helm;
 mod infrastructure;

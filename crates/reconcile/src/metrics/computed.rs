@@ -47,10 +47,11 @@ impl Series<'_> {
 
     /// Adds the conditions that alerts and dashboards need. All of them would double the series of a cluster.
     pub fn conditions(&mut self, labels: &[(&str, &str)], conditions: &[Condition]) {
-        const TYPES: [&str; 15] = [
+        const TYPES: &[&str] = &[
             "Available",
             "BackupReady",
             "CertificatesAvailable",
+            "CertificatesRenewed",
             "ConfigApplied",
             "ControlPlaneComponentsHealthy",
             "ControlPlaneUpToDate",

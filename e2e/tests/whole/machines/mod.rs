@@ -1,6 +1,7 @@
 //! A K0sControlPlane and a MachineDeployment on hosts of one pool, from the shipped template to the deletion.
 
 mod adoption;
+mod before;
 mod certificates;
 mod configuration;
 mod defaults;
@@ -8,6 +9,7 @@ mod deletion;
 mod domains;
 pub mod downloads;
 mod edits;
+mod expiry;
 mod failures;
 mod health_checks;
 mod in_place;
@@ -28,6 +30,7 @@ mod stale_cache;
 mod state;
 mod storages;
 mod topology;
+mod unknown_feature;
 mod updates;
 mod upgrades;
 mod virtual_address;
@@ -56,7 +59,7 @@ pub use virtual_address::keepalived_binary;
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 29] = [
+pub const LONG: [&str; 33] = [
     KILLED,
     "updates",
     "rollouts",
@@ -69,9 +72,12 @@ pub const LONG: [&str; 29] = [
     "external-etcd",
     "single",
     "years",
+    "expiry",
+    "classes",
     "single-restore",
     "census-single",
     "census-machines",
+    "before-machines",
     "no-kubelets",
     "k0s-backup",
     "adoption",
@@ -86,6 +92,7 @@ pub const LONG: [&str; 29] = [
     "notations",
     "dead-worker",
     "sticky-endpoint",
+    "unknown-feature",
 ];
 /// The scenario that has a manager of its own.
 pub const KILLED: &str = "killed-operation";
@@ -102,7 +109,9 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let versions = match name {
         "template-upgrades" | "hcp-topology" => e2e::machines::upgrades_to(&shared.bed.k0s)?,
         "topology" => vec![e2e::machines::previous_minor_version()?, shared.next_version()?],
-        "in-place" | "notations" | "dead-worker" => vec![e2e::machines::previous_minor_version()?],
+        "in-place" | "notations" | "dead-worker" | "before-machines" => {
+            vec![e2e::machines::previous_minor_version()?]
+        }
         KILLED => vec![e2e::machines::versions_for_repairs()?.0],
         _ => vec![shared.bed.k0s.clone()],
     };
@@ -123,12 +132,16 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         "in-place" => Box::pin(in_place::workers_of_a_full_pool_are_updated_in_place(run, &shared.bed.k0s)),
         "years" => Box::pin(restores::three_controllers_are_moved_restarted_destroyed_and_restored(run)),
+        "expiry" => Box::pin(expiry::the_remedies_renew_certificates_and_keep_the_data(run)),
+        "classes" => Box::pin(topology::the_manual_works_with_the_shipped_class(run)),
         "single-restore" => Box::pin(restores::sqlite_is_restored_on_its_host_and_into_a_new_cluster(run)),
+        "before-machines" => Box::pin(before::an_upgrade_and_a_deletion_are_undone(run, &shared.bed.k0s)),
         "census-single" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, false)),
         "census-machines" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, true)),
         "no-kubelets" => {
             Box::pin(open_etcd::three_controllers_without_kubelets_return_from_their_bucket(run))
         }
+        "unknown-feature" => Box::pin(unknown_feature::clusters_are_left_alone_until_their_features_are_known(run)),
         "k0s-backup" => {
             Box::pin(k0s_backup::the_commands_of_the_manual_restore_a_cluster_without_kubelets(run))
         }

@@ -17,7 +17,8 @@ use serde_json::{Value, json};
 
 use crate::support::{CLUSTER, Kind, POD, TestRun, WITHOUT_NODES, answer, hosted, hosted_ready, kubectl};
 
-pub const LONG: [&str; 10] = [
+pub const LONG: [&str; 13] = [
+    "recover",
     "empty-restart",
     "namespace-deletion",
     "restore-by-hand",
@@ -26,8 +27,10 @@ pub const LONG: [&str; 10] = [
     "restores",
     "census-sqlite",
     "census-previous",
+    "before-hosted",
     "census-etcd",
     "census-sql",
+    "hosting-backups",
 ];
 
 pub const PVC: Kind = ("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
@@ -38,7 +41,7 @@ const WORKER: &str = "shop-worker-0";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let mut k0s = shared.bed.k0s.clone();
-    if name == "census-previous" {
+    if ["census-previous", "before-hosted"].contains(&name) {
         k0s = e2e::machines::previous_minor_version()?;
         e2e::images::import_k0s(&shared.bed.cluster, &k0s)?;
     }
@@ -51,7 +54,12 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "snapshots" => Box::pin(snapshots::a_worker_outlives_restores_and_moves(run)).await,
         "restores" => Box::pin(snapshots::clusters_without_workers_are_restored(run)).await,
         "census-sqlite" | "census-previous" => Box::pin(snapshots::census::with_sqlite(run)).await,
+        "recover" => Box::pin(snapshots::survivor::one_command_brings_back_the_cluster(run)).await,
+        "before-hosted" => {
+            Box::pin(snapshots::before::an_upgrade_and_a_deletion_are_undone(run, &shared.bed.k0s)).await
+        }
         "census-etcd" => Box::pin(snapshots::census::with_etcd(run)).await,
+        "hosting-backups" => Box::pin(snapshots::hosting::a_restore_there_loses_nothing(run)).await,
         "census-sql" => Box::pin(snapshots::census::with_a_kept_database(run)).await,
         _ => Box::pin(by_hand::clusters_take_back_their_objects_and_fields(run)).await,
     };

@@ -12,6 +12,7 @@ pub mod names;
 pub mod observed;
 pub mod ownership;
 pub mod placement;
+pub mod quorum;
 pub mod quota;
 pub mod record;
 pub mod recovery;

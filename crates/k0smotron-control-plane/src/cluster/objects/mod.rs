@@ -25,5 +25,6 @@ pub mod script;
 pub mod secrets;
 pub mod service;
 mod storage;
+pub(super) mod survivor;
 pub mod template;
 pub mod worker_proxy;

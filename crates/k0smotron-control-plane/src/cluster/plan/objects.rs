@@ -17,11 +17,12 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::objects::inventory::{self, Item, Part};
-use crate::cluster::objects::{etcd, manifests, routes, script, service};
+use crate::cluster::objects::{etcd, manifests, routes, script, service, survivor};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
+use crate::cluster::rules::etcd::survivor::is_looked_for;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::spec::accepted;
-use crate::cluster::rules::storage::{claims, retention};
+use crate::cluster::rules::storage::{claims, retention, self_growth};
 use crate::cluster::rules::{mode::Mode, permits::Set, pods::budgets};
 use crate::cluster::situation::{Situation, former_routes};
 
@@ -85,6 +86,10 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
             patch: growth.request(),
         }));
     }
+    if let Some((size, news)) = self_growth::to_record(seen) {
+        plan.independent.push(annotate_cluster(seen, &json!({self_growth::GROWN_SIZE: size})));
+        plan.events.push(reconcile::Event::normal(api::reasons::cluster::events::VOLUMES_GROWN, news));
+    }
     // If such a one were gone by now, the apply would create it again as it was.
     for set in seen.sets().filter(|set| set.deleting) {
         leave_out(plan, &set.name);
@@ -118,7 +123,12 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::Service | Part::Endpoint | Part::Budget | Part::EtcdBudget => None,
         // The last valid spec may be older than a policy, and would widen it.
         Part::Policy | Part::EtcdPolicy => {
-            build().filter(|it| seen.followed.is_current() || seen.lacks(it)).map(Effect::apply)
+            let policy = build().filter(|it| seen.followed.is_current() || seen.lacks(it))?;
+            let asks_peers = *part == Part::EtcdPolicy && is_looked_for(seen);
+            Some(Effect::apply(if asks_peers { survivor::admit_manager(policy) } else { policy }))
+        }
+        Part::EtcdPeers | Part::EtcdClients => {
+            Some(Effect::apply(survivor::isolate(build()?, seen.quorum_recovery())))
         }
         Part::Telemetry if seen.origin.served().is_some() && is_guarded() => {
             let mut map = build()?;
@@ -138,7 +148,9 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
                 former_routes::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
             act(certificates.proxy_due && !(moves && seen.secret(name).is_some()), Action::WriteWorkerProxy)
         }
-        Part::EtcdMembers => Some(Effect::apply(etcd::members(wanted, record?))),
+        Part::EtcdMembers => {
+            Some(Effect::apply(etcd::members_during(wanted, record?, seen.quorum_recovery().as_ref())))
+        }
         Part::Etcd => disrupt::declare_set(
             situation,
             Set::Etcd,

@@ -27,6 +27,8 @@ pub mod etcd {
     pub mod defragment;
     pub mod membership;
     pub mod questions;
+    pub mod regain;
+    pub mod survivor;
 }
 
 /// Clusters that the Go implementation has created.
@@ -61,6 +63,7 @@ pub mod pods {
 
 /// Restores from Snapshots, moves, and new CAs.
 pub mod recovery {
+    pub mod before;
     pub mod copies;
     pub mod moving;
     pub mod new_cas;
@@ -90,6 +93,7 @@ pub mod storage {
     pub mod prefixes;
     pub mod replacement;
     pub mod retention;
+    pub mod self_growth;
     pub mod space;
     pub mod volumes;
 }

@@ -21,6 +21,7 @@ pub enum Mode {
 pub enum Cause {
     Hibernation,
     Restore,
+    LostQuorum,
     NewCas,
     DataLost,
     GoConversion,
@@ -30,7 +31,9 @@ pub enum Cause {
 
 /// The operation for which all pods stop.
 pub fn operation(seen: &Observed) -> Option<Cause> {
-    if hibernation::is_wanted(seen) {
+    if seen.stops_for_quorum() {
+        Some(Cause::LostQuorum)
+    } else if hibernation::is_wanted(seen) {
         Some(Cause::Hibernation)
     } else if request::keeps_down(seen) {
         Some(Cause::Restore)

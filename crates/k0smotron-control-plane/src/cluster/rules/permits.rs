@@ -25,7 +25,8 @@ impl Set {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum Urgency {
     Routine,
-    /// The API has a new address, certificates expire within days, or etcd is full.
+    /// The API has a new address, certificates expire within days, etcd is full, or a database will be full without the
+    /// space to which its volumes have grown by themselves.
     Urgent,
     /// The pod does not work anyway.
     Repair,
@@ -46,6 +47,8 @@ pub enum Disruption {
     ScaleToZero(Set),
     /// Removes an etcd member that still has its data.
     RemoveMember,
+    /// Stops all pods, and gives up all members of etcd but one.
+    RecoverQuorum,
     /// Creates a StatefulSet again, for larger volumes.
     Recreate(Set, Urgency),
     Defragment(Urgency),
@@ -66,6 +69,8 @@ pub enum Blocker {
     AnyPvcDeleted,
     UpgradeBlocked,
     EtcdUpgradeBlocked,
+    /// The new template would begin a minor upgrade, and the Snapshot before that is not stored.
+    SnapshotMissing(Set),
     /// The cluster is meant to have no pods.
     Down,
     TemplateHeldBack,
@@ -74,6 +79,8 @@ pub enum Blocker {
     /// The API server would refuse the pod that follows a restart.
     SuccessorRefused(Set),
     MostNodesDown,
+    /// A pod cannot be stopped, and a member in it may come back by itself.
+    PodOnDeadNode,
     QuorumLost,
     EtcdDegraded,
     TwoMembers,
@@ -100,6 +107,8 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::AnyPvcDeleted,
     Blocker::UpgradeBlocked,
     Blocker::EtcdUpgradeBlocked,
+    Blocker::SnapshotMissing(Set::ControlPlane),
+    Blocker::SnapshotMissing(Set::Etcd),
     Blocker::Down,
     Blocker::TemplateHeldBack,
     Blocker::TemplateChanging(Set::ControlPlane),
@@ -107,6 +116,7 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::SuccessorRefused(Set::ControlPlane),
     Blocker::SuccessorRefused(Set::Etcd),
     Blocker::MostNodesDown,
+    Blocker::PodOnDeadNode,
     Blocker::QuorumLost,
     Blocker::EtcdDegraded,
     Blocker::TwoMembers,
@@ -127,9 +137,9 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
     let like = |other| blocks(blocker, other);
     match disruption {
         // While the cluster is down, one version could follow another that has never run.
-        NewTemplate(Etcd, Urgent) => is(&[CertificatesIncomplete, Down, EtcdUpgradeBlocked]),
-        NewTemplate(..) => {
-            is(&[CertificatesIncomplete, Down, UpgradeBlocked, KeysUnusable, DataSourceMissing])
+        NewTemplate(Etcd, Urgent) => is(&[CertificatesIncomplete, Down, EtcdUpgradeBlocked, SnapshotMissing(Etcd)]),
+        NewTemplate(set, _) => {
+            is(&[CertificatesIncomplete, Down, UpgradeBlocked, SnapshotMissing(set), KeysUnusable, DataSourceMissing])
         }
         // A new pod could not start, or would start with a CA that nobody trusts (H-9).
         Restart(_, SafeRepair) => is(&[CertificatesUnusable]),
@@ -169,6 +179,7 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
         Recreate(Etcd, _) => is(&[TemplateHeldBack, MemberChanging]),
         Defragment(urgency) => urgency == Routine && is(&[EtcdRestarting]),
         ScaleToZero(set) => is(&[PvcsDeleted(set)]),
+        RecoverQuorum => is(&[CertificatesUnusable, AnyPvcDeleted, Down, PodOnDeadNode]),
         RemoveMember => is(&[AnyPvcDeleted]),
         ScaleDown | DiscardData => false,
     }

@@ -4,6 +4,7 @@ use k0s::quorum;
 
 use super::Situation;
 use crate::cluster::rules::etcd::membership::MemberStep;
+use crate::cluster::rules::etcd::survivor;
 use crate::cluster::rules::mode;
 use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::permits::{self, Blocker, Disruption, Permit, Set};
@@ -40,6 +41,7 @@ impl Situation<'_> {
             Blocker::EtcdUpgradeBlocked => {
                 self.blocked.is_some() && upgrade::blocked_etcd(seen, &self.wanted).is_some()
             }
+            Blocker::SnapshotMissing(set) => self.held_upgrade.as_ref().is_some_and(|it| it.sets.contains(&set)),
             Blocker::Down => mode::is_down(seen),
             Blocker::TemplateHeldBack => self.templates_held_back,
             Blocker::TemplateChanging(Set::ControlPlane) => {
@@ -50,6 +52,7 @@ impl Situation<'_> {
                 seen.refused_successors.iter().any(|refused| refused.revision == set.fact.update_revision)
             }),
             Blocker::MostNodesDown => dead::most_are_down(seen),
+            Blocker::PodOnDeadNode => survivor::dead_node(seen).is_some(),
             Blocker::QuorumLost => etcd.is_some() && ready < quorum(members),
             Blocker::EtcdDegraded => etcd.is_some() && ready < members.max(seen.etcd_pods.len()),
             Blocker::TwoMembers => members == 2,

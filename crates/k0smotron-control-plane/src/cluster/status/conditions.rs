@@ -285,6 +285,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if let Some(message) = &situation.blocked {
         return Condition::new(up_to_date::TYPE, false, up_to_date::UPGRADE_BLOCKED, message.clone());
     }
+    if let Some(held) = &situation.held_upgrade {
+        return Condition::new(up_to_date::TYPE, false, held.reason, &held.wait.message);
+    }
     if mode::is_down(situation.seen) {
         return Condition::new(up_to_date::TYPE, true, up_to_date::HIBERNATED, "");
     }

@@ -18,7 +18,7 @@ use crate::cluster::situation::Situation;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 38] = [
+    const WARNINGS: [Reason; 39] = [
         secrets_encrypted::KEYS_UNUSABLE,
         secrets_encrypted::REWRITE_FAILED,
         nodes_available::NODE_DOWN,
@@ -45,6 +45,7 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
         control_plane_exposed::TLS_NOT_PASSED_THROUGH,
         control_plane_up_to_date::ROLLOUT_STALLED,
         control_plane_up_to_date::UPGRADE_BLOCKED,
+        control_plane_up_to_date::SNAPSHOT_FAILED,
         etcd_healthy::QUORUM_LOST,
         etcd_healthy::MEMBERSHIP_UNKNOWN,
         etcd_healthy::MEMBER_NOT_READY,

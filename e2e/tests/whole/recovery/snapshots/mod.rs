@@ -2,13 +2,17 @@
 //! few clusters, and each step leaves them running.
 
 mod aftercare;
+pub mod before;
 pub mod census;
+pub mod hosting;
+mod hosting_cluster;
 mod losses;
 mod moves;
 mod new_cas;
 mod restores;
 pub mod secrecy;
 mod shop;
+pub mod survivor;
 
 use std::time::Instant;
 

@@ -16,6 +16,7 @@ pub enum Advice {
     DeleteStrangers,
     CorrectSpec,
     OpenWindow,
+    SkipSnapshot,
     Wait,
     /// No Snapshot fits the cluster that has lost its data.
     GiveUp,
@@ -45,6 +46,8 @@ const ADVICE: &[(&str, Advice)] = &[
     ("SchedulerUnhealthy", Advice::CorrectSpec),
     ("Insufficient memory", Advice::CorrectSpec),
     ("OutsideWindow", Advice::OpenWindow),
+    ("SnapshotFailed", Advice::SkipSnapshot),
+    ("to go on without a Snapshot", Advice::Wait),
 ];
 
 impl World {
@@ -104,6 +107,7 @@ impl World {
             }
             Advice::CorrectSpec => self.correct_spec(),
             Advice::OpenWindow => self.edit(&json!({"rollout": {"window": null}})),
+            Advice::SkipSnapshot => self.skip_snapshot(),
             Advice::Wait => {}
             Advice::GiveUp => {
                 self.happens(Event::CancelRestore);

@@ -33,6 +33,9 @@ pub enum Bug {
     SetsNoTimers,
     ForgetsTheLastGoodSettings,
     OverlooksComponents,
+    IsolatesNoMember,
+    TakesNoSnapshotBefore,
+    OverlooksKeptCas,
 }
 
 impl Bug {
@@ -64,6 +67,8 @@ impl Bug {
             }
             Self::ForgetsTheLastGoodSettings => seen.status.health = None,
             Self::OverlooksComponents => seen.health = None,
+            Self::OverlooksKeptCas if seen.secret("one-ca").is_none() => seen.secrets.clear(),
+            Self::TakesNoSnapshotBefore => seen.spec.backup.iter_mut().for_each(|it| it.before.clear()),
             Self::IgnoresSnapshots => seen.recovery.pending = None,
             Self::OverlooksDeletedPvcs => seen.claims.iter_mut().for_each(|claim| claim.deleting = false),
             Self::ForgetsTheLastGoodTemplate => {

@@ -156,6 +156,9 @@ impl World {
 
     /// What the start script does: a member without data waits for its file in the ConfigMap.
     fn open_volume(&mut self, pod: &Seen<PodFact>) {
+        if self.is_isolated(&pod.name) {
+            return;
+        }
         let claim = self.claim_of(&pod.name).unwrap().uid.clone();
         if !self.volumes.contains_key(&claim) {
             let record =

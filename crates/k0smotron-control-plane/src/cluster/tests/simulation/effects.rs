@@ -6,7 +6,6 @@ use api::backup::REPLACE_CAS;
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use encryption::Progress;
 use k8s_openapi::api::core::v1::Secret;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use pki::Keyring;
@@ -23,13 +22,11 @@ use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::facts::{self, SecretFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
-use crate::cluster::objects::secrets::kept_entries;
 use crate::cluster::rules::address::exposure::kubeconfig_server;
 use crate::cluster::rules::certificates::kubeconfig_issued_for;
 use crate::cluster::rules::recovery::new_cas;
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::spec::accepted;
-use crate::cluster::rules::storage::kept_cas;
 use crate::cluster::situation::Situation;
 
 fn merge(map: &mut BTreeMap<String, String>, patch: &Value) {
@@ -47,11 +44,12 @@ fn put<F>(all: &mut Vec<Seen<F>>, object: Seen<F>) {
 impl World {
     pub fn carry_out(&mut self, effect: &Effect<Action>, seen: &Observed) -> bool {
         let (kind, has_changed) = match effect {
+            _ if self.carry_out_for_survivor(effect) => ("Pod", true),
             Effect::AddFinalizer => ("", !std::mem::replace(&mut self.api.has_finalizer, true)),
             Effect::RemoveFinalizer => ("", std::mem::take(&mut self.api.has_finalizer)),
             Effect::Apply(object) => (kind(object), self.apply(object)),
             Effect::Create(object) if kind(object) == "Snapshot" => {
-                ("Snapshot", self.request_snapshot(&object.name_any()))
+                ("Snapshot", self.create_snapshot(object))
             }
             Effect::Create(claim) => {
                 self.create_claim(claim.name_any(), &claim.data["spec"])
@@ -183,19 +181,10 @@ impl World {
         let situation = || Situation::of(seen).unwrap();
         let ca = |name: &str| seen.secret(name).unwrap().fact.certificate.as_deref().unwrap();
         match action {
-            _ if *action == Action::KEEP_CAS => {
-                let entries = kept_cas::due(seen).unwrap().into_iter().flat_map(kept_entries);
-                let digests = entries.map(|entry| (entry, String::new())).collect();
-                let copy = self.put_secret(
-                    &kept_cas::name(seen).unwrap(),
-                    SecretFact { digests, ..SecretFact::default() },
-                );
-                let owner = |uid: &String| OwnerReference { uid: uid.clone(), ..OwnerReference::default() };
-                (copy.controller, copy.owners) =
-                    (None, kept_cas::owners(seen).map(|it| owner(&it.uid)).collect());
-            }
-            Action::MakeKeys { cas, certificates } => {
-                self.require(cas.is_empty(), "a CA is generated");
+            _ if *action == Action::KEEP_CAS => self.copy_cas(seen),
+            // One at a time, as if the manager were killed after each.
+            Action::MakeKeys { cas, .. } if !cas.is_empty() => self.make_ca(cas[0], seen),
+            Action::MakeKeys { certificates, .. } => {
                 let wanted = situation().wanted;
                 for certificate in certificates {
                     self.issue(
@@ -236,10 +225,7 @@ impl World {
             Action::ReplaceCas => {
                 let (wanted, mark) = (situation().wanted, new_cas::confirmation(seen).unwrap());
                 let name = wanted.certificate_secret(new_cas::outdated(seen, &wanted)[0]);
-                let fact = SecretFact {
-                    certificate: Some(mark.clone()),
-                    ..seen.secret("one-ca").unwrap().fact.clone()
-                };
+                let fact = super::namesake::ca_with(&mark, &seen.secret("one-ca").unwrap().fact);
                 self.put_secret(&name, fact).annotations.insert(REPLACE_CAS.to_owned(), mark);
             }
             Action::StartJob(job) => {

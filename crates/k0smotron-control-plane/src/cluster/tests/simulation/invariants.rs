@@ -24,7 +24,7 @@ pub struct Safety {
     has_copy: bool,
     /// A quorum of members has its data, if only for as long as their pods last.
     pub has_data: bool,
-    has_durable_data: bool,
+    pub has_durable_data: bool,
     is_running: bool,
 }
 
@@ -116,7 +116,7 @@ impl World {
         let (is_awake, members) =
             (!api.spec.hibernates() || !self.processes.is_empty(), api.spec.etcd_replicas());
         let has_members = are_complete(&api.etcd_pods, members) && count(self.voters().count()) == members;
-        let size = (1 + user.volume_growths) * 1024;
+        let size = self.grown_size().max((1 + user.volume_growths) * 1024);
         let generation = self.keyring.as_ref().map(|ring| ring.fact().generation);
         let is_restoring = matches!(api.data_phase(), DataPhase::Replacing | DataPhase::Starting);
         [
@@ -213,6 +213,7 @@ impl World {
         (self.api.deleting, self.api.deleted) = (true, Some(self.api.now));
         (self.user.moves, self.user.former_ca) = (false, None);
         self.changed();
+        self.await_last_snapshot();
         let is_gone = self.eventually(|it| !it.api.has_finalizer && it.pods().all(|pod| pod.deleting));
         self.require(is_gone, "the deletion does not end");
         let mut kept = self.api.claims.iter().filter(|it| self.api.origin.has_labelled(it) && !it.deleting);

@@ -77,6 +77,7 @@ impl World {
         for effect in next.all_effects() {
             let is_for_good = next.step.starts_with("Restart") && self.strands_a_pod(effect);
             let is_last = next.step == "RestartControlPlane" && self.ends_last_controller_manager(effect);
+            self.check_snapshot_before(effect, &seen);
             if !self.carry_out(effect, &seen) {
                 continue;
             }
@@ -134,6 +135,7 @@ impl World {
             (seen.pods, seen.etcd_pods, seen.claims) = (stale.pods, stale.etcd_pods, stale.claims);
             seen.recovery.snapshots = stale.recovery.snapshots;
         }
+        seen.recovery.before.snapshots = seen.recovery.snapshots.values().cloned().collect();
         if seen.deleting {
             return seen;
         }
@@ -215,6 +217,7 @@ impl World {
             answer.map_or(Reach::No("no answer".into()), Reach::Yes)
         }
         seen.members = questions::for_member_list(seen).map(|_| reach(self.member_list()));
+        self.ask_survivors(seen);
         if questions::recall(seen, self.manager.space)
             && let pods @ [_, ..] = &questions::to_measure(seen)[..]
         {

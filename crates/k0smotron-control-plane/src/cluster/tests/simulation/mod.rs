@@ -7,8 +7,11 @@
 //! 4. No condition reports a success that the world contradicts.
 //! 5. At rest, a plan writes nothing.
 //! 6. Settings that break a component are taken back, and no rollout ends the last pod in which a component works.
+//! 7. A cluster that is created again on its kept PVCs has its data and its CAs, and an empty one has none of them.
+//! 8. With `spec.backup.before`, no minor upgrade and no deletion begins without its Snapshot.
 
 mod advice;
+mod before;
 mod bugs;
 mod components;
 mod controller_manager;
@@ -18,8 +21,11 @@ mod healthy;
 mod invariants;
 mod kubernetes;
 mod manager;
+mod namesake;
+mod self_growth;
 mod snapshots;
 mod story;
+mod survivor;
 mod user;
 mod world;
 
@@ -85,7 +91,7 @@ fn run(story: &Story, bug: Option<Bug>, is_traced: bool) -> World {
         world.pass(*pause);
     }
     if story.seed % 16 == 15 {
-        world.delete_cluster();
+        world.delete_and_create_again();
         return world;
     }
     // Otherwise a node stays down until a condition asks for it.
@@ -183,6 +189,7 @@ fn planted_bugs_are_found() {
         (Bug::SetsNoTimers, 17, "stays down"),
         (Bug::ForgetsTheLastGoodSettings, 0, "not taken back"),
         (Bug::OverlooksComponents, 0, "last controller manager"),
+        (Bug::OverlooksKeptCas, 15, "kept data has lost a CA"),
     ] {
         let shows = |story: &Story| violation(story, Some(bug)).is_some_and(|it| it.contains(expected));
         let story =

@@ -53,6 +53,7 @@ impl World {
             match self.take(&snapshot) {
                 Ok(None) => continue,
                 Ok(stored) => {
+                    self.report_ready(&mut snapshot);
                     (snapshot.spec.stored, self.api.recovery.newest) = (stored, Some(snapshot.name_any()));
                 }
                 Err(why) => {
@@ -86,7 +87,7 @@ impl World {
                 status: Some(self.api.status.clone()),
                 ..HostedCluster::new("one", self.api.spec.clone())
             };
-            let is_final = name.contains("-final-");
+            let is_final = name.contains("-final-") || name.contains("-before-deletion-");
             if !is_final && cluster.hibernates() {
                 return Err("the cluster is hibernated");
             }

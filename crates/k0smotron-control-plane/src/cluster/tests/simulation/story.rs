@@ -1,6 +1,8 @@
 //! What users and faults do to a cluster, drawn from a seed. A story does not depend on the outcome, so any of its events can be
 //! left out to shorten it.
 
+use super::survivor::Fate;
+
 /// Numbers that depend only on the seed (SplitMix64).
 pub struct Dice(pub u64);
 
@@ -45,12 +47,17 @@ pub enum Event {
     EtcdUpgrade,
     ReplaceMember(i32),
     GrowVolumes,
+    /// Sets `maxSize`.
+    AllowGrowth,
+    FillMostly,
     Defragment,
     Fill,
     DeleteObjects,
     Hibernate,
     Wake,
     Snapshot,
+    /// Sets `spec.backup.before`.
+    SnapshotsBefore,
     RestoreFirst,
     RestoreNewest,
     CancelRestore,
@@ -72,6 +79,8 @@ pub enum Event {
     TakeBack,
     DeletePvc(i32),
     DeleteAllPvcs,
+    /// Only the member with this ordinal is left, and the user asks for a recovery.
+    LoseQuorum(i32, Fate),
     DeletePod(i32),
     DeleteEtcdPod(i32),
     DeleteStatefulSets,
@@ -141,6 +150,16 @@ impl Story {
             let mistakes =
                 [Event::MistypeSchedulerFlag, Event::BreakLeader, Event::MistypeControllerManagerFlag];
             events.insert(dice.pick(&[0, 1, 2, 3]), (dice.pick(&mistakes), dice.pick(&[0, 20, 150])));
+        }
+        // This draws nothing, so that the stories of the other seeds stay as they are.
+        if seed % 18 == 1 {
+            events.insert(usize::try_from(seed / 18 % 4).unwrap(), (Event::FillMostly, 65));
+            events.insert(0, (Event::AllowGrowth, 10));
+        }
+        super::before::add_to(seed, &mut events);
+        if seed % 18 == 4 && members == 3 {
+            let loss = Event::LoseQuorum(dice.pick(&[0, 1, 2]), dice.pick(&[Fate::Destroyed, Fate::Stalled]));
+            events.insert(dice.pick(&[0, 1, 2, 3]), (loss, dice.pick(&[10, 35, 60, 90, 150])));
         }
         Self { seed, shape: Shape { replicas, members }, budget, events }
     }

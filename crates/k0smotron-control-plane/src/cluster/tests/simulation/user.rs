@@ -109,6 +109,8 @@ impl World {
                 self.edit_etcd(&json!({"image": self.user.etcd_image}));
             }
             Event::GrowVolumes => self.grow_volumes(),
+            Event::AllowGrowth => self.allow_growth(),
+            Event::FillMostly => self.fill_mostly(),
             Event::Defragment => {
                 self.edit_etcd(&json!({"defragJob": {"enabled": true, "schedule": "*/5 * * * *"}}));
             }
@@ -125,6 +127,7 @@ impl World {
                 self.edit(&json!({"hibernate": null}));
             }
             Event::Snapshot => _ = self.request_snapshot(&unique),
+            Event::SnapshotsBefore => self.edit(&json!({"backup": {"before": ["MinorUpgrade", "Deletion"]}})),
             Event::RestoreFirst => self.restore(self.bucket.files.keys().next().cloned().unwrap()),
             Event::RestoreNewest => self.restore(self.api.recovery.newest.clone().unwrap()),
             Event::CancelRestore => {
@@ -157,6 +160,7 @@ impl World {
             Event::TakeBack => self.take_back(),
             Event::DeletePvc(ordinal) => self.delete_claims(Some(ordinal)),
             Event::DeleteAllPvcs => self.delete_claims(None),
+            Event::LoseQuorum(survivor, fate) => self.lose_quorum(survivor, fate),
             Event::DeletePod(ordinal) => self.delete_pod(&format!("kmc-one-{ordinal}")),
             Event::DeleteEtcdPod(ordinal) => self.delete_pod(&format!("kmc-one-etcd-{ordinal}")),
             Event::DeleteStatefulSets => {

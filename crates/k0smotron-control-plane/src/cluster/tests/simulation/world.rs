@@ -45,6 +45,7 @@ pub struct World {
     pub dead_nodes: BTreeMap<i32, Timestamp>,
     pub returned_nodes: BTreeMap<i32, Timestamp>,
     pub etcd: Etcd,
+    pub survival: super::survivor::Survival,
     pub bucket: Bucket,
     /// The ClusterConfig in the workload cluster.
     pub settings: Value,
@@ -89,6 +90,7 @@ impl World {
             json!({"storage": {"type": "kine"}, "persistence": {"type": "pvc", "persistentVolumeClaim": {"spec": spec}}})
         });
         world.api = exposed(with_keys(world.api));
+        world.distinguish_cas();
         world.api.created = Some(world.api.now);
         world.api.recovery.unmovable = Some(Vec::new());
         world.pass(120);
@@ -106,6 +108,7 @@ impl World {
             self.run_manager();
             self.api.now = self.after(TICK);
             self.run_kubernetes();
+            self.run_survivor();
             self.run_snapshots();
             self.run_health_checks();
             self.go_on_with_procedures();
