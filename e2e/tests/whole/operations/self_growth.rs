@@ -27,6 +27,8 @@ use crate::support::{
 use crate::template::pods_logs_exec_and_services_work_through_the_hosted_control_plane as run_pods;
 
 pub const NAME: &str = "self-growth";
+/// The namespace in which a storage class refuses the manager's dry runs.
+pub const WITH_FIXED_CLASS: &str = "self-growth-limits";
 
 /// The size of an object. One is written each second.
 const BYTES: usize = 1_000_000;
