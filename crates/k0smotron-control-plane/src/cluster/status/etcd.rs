@@ -12,6 +12,7 @@ use crate::cluster::objects::script;
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
 use crate::cluster::rules::mode;
 use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
 
 pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Condition {
@@ -32,7 +33,13 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         return Condition::new(type_, false, etcd_healthy::SCALING, format!("the members {state}"));
     }
     if let MemberStep::Unknown(message) = membership.next() {
-        if membership.record.is_none() && membership.needs_member_list() && patience::waits_for_etcd(seen) {
+        // On the PVCs of a former cluster, the members must start before one can be asked.
+        if seen.etcd.is_none() && !seen.has_run() {
+            return Condition::new(type_, false, etcd_healthy::SCALING, "no member has been started yet");
+        }
+        let starts = seen.origin.served().is_none() && claims::bring_a_database(seen);
+        let is_awaited = membership.record.is_none() && (starts || membership.needs_member_list());
+        if is_awaited && patience::waits_for_etcd(seen) {
             let message = "waiting for etcd to list its members";
             return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::INSPECTING, message);
         }
@@ -50,11 +57,8 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         let message = format!("{healthy} of {all} initial members are Ready");
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
-    let was_scaling = seen
-        .status
-        .conditions
-        .iter()
-        .any(|condition| condition.type_ == type_ && condition.reason == etcd_healthy::SCALING);
+    let was_scaling = cluster_api::conditions::find(&seen.status.conditions, type_)
+        .is_some_and(|it| it.reason == etcd_healthy::SCALING || it.reason == etcd_healthy::INSPECTING);
     if !down.is_empty() && membership.is_about_to_be_ready(&down) && was_scaling {
         let message = format!("new members are about to be Ready: {}", down.join(", "));
         return Condition::new(type_, false, etcd_healthy::SCALING, message);

@@ -5,6 +5,8 @@ use std::time::Duration;
 use anyhow::{Result, bail, ensure};
 use e2e::pool::{JOIN_PORT, Pool};
 use e2e::writer::Writer;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Api, DeleteParams, ListParams};
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 
@@ -57,13 +59,21 @@ pub async fn one_command_brings_back_the_cluster(run: &TestRun) -> Result<()> {
         let after = resource_version(&tenant).await?;
         ensure!(after > before + 1_000_000, "the resource version has gone from {before} only to {after}");
         hosted_ready(run, SHOP, 1, 3).await?;
-        let maps = tenant.ask(&["get", "configmaps", "-o=name"]).await?;
-        let written: Vec<_> = maps.lines().filter(|it| it.starts_with("configmap/write-")).collect();
-        tenant.ask(&[&["delete", "--wait=false"], &written[..]].concat()).await?;
+        remove_writes(run).await?;
         tenant.finds_all_again(&format!("the recovery ({name})")).await
     };
     steps(run, "destroyed,returning", step).await?;
     delete_namespace(run).await
+}
+
+/// They are no part of the census.
+async fn remove_writes(run: &TestRun) -> Result<()> {
+    let maps = Api::<ConfigMap>::namespaced(workload_client(run, SHOP).await?, "default");
+    let names = maps.list(&ListParams::default()).await?.into_iter().filter_map(|it| it.metadata.name);
+    for name in names.filter(|it| it.starts_with("write-")) {
+        maps.delete(&name, &DeleteParams::default()).await?;
+    }
+    Ok(())
 }
 
 async fn resource_version(tenant: &Tenant<'_>) -> Result<u64> {

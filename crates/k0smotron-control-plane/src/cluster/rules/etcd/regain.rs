@@ -19,6 +19,9 @@ use crate::cluster::rules::permits::Disruption;
 use crate::cluster::rules::recovery::phases::{DataStep, Recovery, unless_gone};
 use crate::cluster::rules::storage::deleted;
 
+/// A pod without data uses all of its grace period. Its node is suspected only if the kubelet has not ended it this much later.
+const KILLING: SignedDuration = SignedDuration::from_secs(20);
+
 impl QuorumStep {
     /// What it needs a permit for.
     pub fn disruption(&self) -> Option<Disruption> {
@@ -50,10 +53,11 @@ pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -
     if is_cancelled(seen, record, &recovery) {
         return step(end);
     }
-    let stopping = unless_gone(seen.now, seen.control_plane.as_ref(), &seen.pods)
-        .or_else(|| unless_gone(seen.now, seen.etcd.as_ref(), &seen.etcd_pods));
-    if stopping.is_some() {
-        return stopping;
+    let earlier = seen.now - KILLING;
+    let stopping = unless_gone(earlier, seen.control_plane.as_ref(), &seen.pods)
+        .or_else(|| unless_gone(earlier, seen.etcd.as_ref(), &seen.etcd_pods));
+    if let Some(stopping) = stopping {
+        return Some(Recovery { timer: stopping.timer.map(|at| at + KILLING), ..stopping });
     }
     // These pods belong to no StatefulSet, so their changes trigger no reconcile.
     let wait = |message: String, seconds| {
