@@ -77,7 +77,9 @@ pub fn restarts(observed: &Observed) -> Option<Restarts> {
 
 /// When time alone makes a warning or a restart due.
 pub fn times(observed: &Observed) -> impl Iterator<Item = Timestamp> {
-    validities(observed).flat_map(|(machine, it)| [Some(it.due()), spared_until(machine)]).flatten()
+    validities(observed)
+        .flat_map(|(machine, it)| [Some(it.due()), Some(it.until), spared_until(machine)])
+        .flatten()
 }
 
 /// Whose certificates expire, and when the first do.

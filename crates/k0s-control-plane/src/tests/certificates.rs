@@ -229,7 +229,12 @@ fn c96_what_no_rollout_can_replace_is_restarted() {
 }
 
 #[test]
-fn c96_only_a_restart_helps_once_an_expired_cluster_does_not_answer() {
+fn c96_only_a_restart_helps_after_the_expiry() {
+    let mut still_connected = in_november(json!({"updateStrategy": "Recreate"}));
+    still_connected.now = "2026-12-31T23:53:00Z".parse().unwrap();
+    assert_eq!(plan(&still_connected).next, reconcile::Next::In(std::time::Duration::from_mins(1)));
+    still_connected.now = "2026-12-31T23:54:00Z".parse().unwrap();
+    offered(&still_connected, "m0");
     for (strategy, before) in [("InPlace", None), ("Recreate", Some("ReplacementNeeded"))] {
         let mut observed = in_november(json!({ "updateStrategy": strategy }));
         observed.workload = Reach::No("certificate has expired".into());

@@ -24,11 +24,13 @@ pub async fn the_remedies_renew_certificates_and_keep_the_data(run: &TestRun) ->
         no_kubelets(spec);
     })?;
     let remedies = async {
+        // The times in certificates are whole minutes, so an earlier restart would not show in them.
+        tokio::time::sleep(Duration::from_mins(1)).await;
         this.pretend_old_certificates().await?;
         this.restarts_as_told("k0s is pre-installed").await?;
         this.is_replaced_as_told().await?;
         this.lets_the_certificates_expire().await?;
-        this.restarts_as_told("the cluster's API does not answer").await
+        this.restarts_as_told("spec.updateStrategy is not InPlace").await
     };
     let steps = async {
         this.settles(1).await?;

@@ -13,10 +13,11 @@ use crate::rules::{endpoint, up_to_date};
 /// The condition `CertificatesRenewed`, which exists only while the user has to act.
 pub fn condition(observed: &Observed) -> Option<Condition> {
     let mut due = expiring(observed);
-    // Autopilot and a joining controller both need an API that answers.
-    let may_be_locked_out = due.first()?.1.until <= observed.now && observed.workload.why_not().is_some();
-    let why = if may_be_locked_out { "the cluster's API does not answer" } else { update(observed).err()? };
-    let replaces = !may_be_locked_out && can_be_replaced(observed);
+    let may_have_expired = due.first()?.1.until <= observed.now;
+    let is_locked_out = may_have_expired && observed.workload.why_not().is_some();
+    let why = update(observed).err().or(is_locked_out.then_some("the cluster's API does not answer"))?;
+    // After the expiry no controller can join, even while our own older connections still work.
+    let replaces = !may_have_expired && can_be_replaced(observed);
     // `rollout.after` cannot ask for more than a replacement that is due already.
     due.retain(|(machine, _)| !(replaces && is_due_for_replacement(observed, machine)));
     let (first, validity) = due.first()?;
