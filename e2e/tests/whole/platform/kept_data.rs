@@ -137,7 +137,10 @@ async fn an_empty_namesake_trusts_nobody(run: &TestRun, tenant: &Tenant<'_>, tok
         ensure!(error.contains(refusal), "the old kubeconfig fails for another reason: {error}");
     }
     let verdict = who_has(run, token).await?;
-    ensure!(verdict.contains("cryptographic primitive"), "the old token has a valid signature: {verdict}");
+    ensure!(
+        verdict.contains("invalid signature"),
+        "the old token is not refused for its signature: {verdict}"
+    );
     // A kubelet tries again at least every seven seconds.
     tokio::time::sleep(Duration::from_secs(20)).await;
     let nodes = kubectl(new.path(), &["get", "nodes,leases", "-n", "kube-node-lease", "-o=name"]).await?;

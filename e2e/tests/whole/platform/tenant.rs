@@ -51,7 +51,12 @@ impl<'a> Tenant<'a> {
 
     /// For a change that does.
     pub async fn finds_all_again(&self, after: &str) -> Result<()> {
-        let compared = self.census.compare_after_restart(|| client(&self.kubeconfig), &[]).await?;
+        self.finds_all_again_except(&[], after).await
+    }
+
+    /// The same, but what begins like one of `changed` may differ.
+    pub async fn finds_all_again_except(&self, changed: &[&str], after: &str) -> Result<()> {
+        let compared = self.census.compare_after_restart(|| client(&self.kubeconfig), changed).await?;
         self.goes_on(compared, after).await
     }
 

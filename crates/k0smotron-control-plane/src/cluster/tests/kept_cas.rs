@@ -140,6 +140,7 @@ fn a_cluster_that_reuses_the_data_gets_the_cas_that_it_lacks() {
     let waits = namesake(ETCD, false);
     assert_eq!(condition(&plan(&waits), "Reconciled").reason, "VolumesOfFormerCluster");
     assert!(steps(&waits).is_empty());
+    assert_eq!(condition(&plan(&waits), "EtcdHealthy").reason, "Scaling", "etcd has no fault");
 
     let mut seen = namesake(ETCD, true);
     assert_eq!(steps(&seen), ["reuse [Ca, Proxy, Sa, Etcd], generate []"]);
@@ -240,4 +241,18 @@ fn a_smaller_etcd_starts_from_all_pvcs_and_so_gets_their_cas() {
     };
     assert_eq!(applied("StatefulSet").unwrap().data["spec"]["replicas"], 3);
     assert!(applied("ConfigMap").is_none(), "an empty member may start");
+}
+
+#[test]
+fn members_that_start_one_after_another_on_kept_pvcs_have_not_lost_their_quorum() {
+    let mut seen = settled(ETCD);
+    for pod in &mut seen.etcd_pods[1..] {
+        (pod.created, pod.fact.ready_since) = (Some(seen.now), None);
+    }
+    for (before, now) in [("Inspecting", "Scaling"), ("AllMembersHealthy", "QuorumLost")] {
+        let last =
+            serde_json::json!({"type": "EtcdHealthy", "reason": before, "lastTransitionTime": seen.now});
+        seen.status.conditions = vec![serde_json::from_value(last).unwrap()];
+        assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, now);
+    }
 }

@@ -80,6 +80,9 @@ impl World {
         self.collect_garbage();
         let reuses = self.safety().has_durable_data && self.choose("reuse", &[true, true, false]);
         if reuses {
+            self.pass(150);
+            self.require(self.processes.is_empty(), "the namesake takes the PVCs unasked");
+            self.warnings.retain(|it| !it.starts_with("VolumesOfFormerCluster"));
             self.annotate("k0smotron.io/reuse-volumes", "true");
         } else {
             // The copy is still there, as if the garbage collector were slow.
