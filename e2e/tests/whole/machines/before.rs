@@ -10,7 +10,7 @@ use super::downloads::Downloads;
 use super::restores::pool_for_jobs;
 use super::{NAME, OnMachines};
 use crate::recovery::snapshots::before::{
-    backup, break_store, mend_store, occasion, stored, the_namespace_ends_with_a_broken_store,
+    MADE_AGAIN, backup, break_store, mend_store, occasion, stored, the_namespace_ends_with_a_broken_store,
 };
 use crate::recovery::snapshots::{shown, steps};
 use crate::recovery::store::Store;
@@ -98,13 +98,14 @@ impl Scenario<'_> {
         let snapshot = self.snapshots(&occasion(next)?).await?.pop().context("no Snapshot")?;
         cluster.log(&format!("the upgrade took {:.0?} with Snapshot {snapshot}", began.elapsed()));
         cluster.note("after-the-upgrade").await?;
-        self.set_version(&run.bed.k0s, json!({})).await?;
+        self.set_version(&run.bed.k0s, json!({"restore": {"snapshot": snapshot}})).await?;
+        run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "ChangeRefused", &[]).await?;
         let restore = ["restore", NAME, "--from", &snapshot, "--yes", "--discard-unsaved"];
         shown(run, &PlugIn::of_administrator(run), &restore).await?;
         cluster.until_controllers(1).await?;
         cluster.until_all_run(&run.bed.k0s).await?;
         ensure!(!self.has_note("after-the-upgrade").await?, "a later write is left");
-        census.is_the_same("the upgrade was undone").await?;
+        census.is_the_same_except(MADE_AGAIN, "the upgrade was undone").await?;
         cluster.the_worker_reports_again().await
     }
 

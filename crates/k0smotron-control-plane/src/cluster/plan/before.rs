@@ -27,6 +27,8 @@ pub(super) fn deletion(seen: &Observed) -> Option<ClusterPlan> {
     plan.events.push(Event::of(&condition, wait.has_failed));
     plan.conditions.retain(|it| it.type_ != deleting::TYPE);
     plan.conditions.push(condition);
+    // `spec.backup` may have been set only just now.
+    plan.independent.extend(super::recovery::first_record(seen));
     wait.add_to(&mut plan, seen.now);
     Some(plan)
 }

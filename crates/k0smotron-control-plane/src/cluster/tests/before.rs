@@ -1,5 +1,7 @@
 //! Deletions whose Snapshot cannot be taken (H-122). The simulation has those that take one.
 
+use reconcile::Effect;
+
 use super::world::{effects, serving};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
@@ -13,7 +15,11 @@ fn deleted() -> Observed {
 fn h122_a_deletion_waits_only_while_a_snapshot_is_possible_and_would_save_something() {
     let waiting = plan(&deleted());
     assert!(waiting.step == "TakingSnapshot" && waiting.effects.is_empty(), "{:?}", effects(&waiting));
-    assert_eq!(waiting.independent.len(), 1);
+    assert!(matches!(waiting.independent.last(), Some(Effect::Create(_))));
+    let mut just_set = deleted();
+    just_set.config_maps.retain(|it| it.name != "kmc-one-data");
+    let applies_record = |it: &Effect<_>| matches!(it, Effect::Apply(map) if map.metadata.name.as_deref() == Some("kmc-one-data"));
+    assert!(plan(&just_set).independent.iter().any(applies_record));
     let changes: [fn(&mut Observed); _] = [
         |seen| seen.recovery.before.namespace_ends = true,
         |seen| seen.other_finalizers.push("foregroundDeletion".into()),

@@ -21,6 +21,10 @@ use crate::support::{
     CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, answer, hosted_ready, name,
 };
 
+/// When k0s 1.35 starts on empty folders, it deletes its own CRD of EtcdMembers and creates it again.
+pub const MADE_AGAIN: &[&str] =
+    &["CustomResourceDefinition//etcdmembers.etcd.k0sproject.io", "APIService//v1beta1.etcd.k0sproject.io"];
+
 /// The value of `spec.backup`.
 pub fn backup(store: &Store) -> Value {
     let mut backup = store.backup();
@@ -125,9 +129,10 @@ async fn the_upgrade_waits(run: &TestRun, store: &Store, tenant: &Tenant<'_>, ne
         .await?;
     PlugIn::of_administrator(run).explains(SHOP, "waits for another Snapshot", "Remove the cause").await?;
     ask(run, &["delete", "pod", "kmc-shop-0"]).await?;
-    tenant.finds_all_again("the loss of a pod while the upgrade waits").await?;
-    set_version(run, &run.bed.k0s).await?;
+    tenant.finds_all_again_except(MADE_AGAIN, "the loss of a pod while the upgrade waits").await?;
     until_it_runs(run, &run.bed.k0s).await?;
+    set_version(run, &run.bed.k0s).await?;
+    run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "RollingOut", "NotRollingOut", &[]).await?;
     mend_store(run, store).await
 }
 
@@ -147,7 +152,7 @@ async fn the_upgrade_is_undone(run: &TestRun, store: &Store, tenant: &Tenant<'_>
         !tenant.ask(&["get", "configmaps"]).await?.contains("after-the-upgrade"),
         "a later write is left"
     );
-    tenant.finds_all_again("the upgrade was undone").await
+    tenant.finds_all_again_except(MADE_AGAIN, "the upgrade was undone").await
 }
 
 /// The new cluster has no worker.

@@ -10,7 +10,7 @@ use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::main_container;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::etcd::minor;
-use crate::cluster::objects::template::Template;
+use crate::cluster::objects::template::{ENDPOINT, Template};
 use crate::cluster::rules::permits::Set;
 use crate::cluster::rules::pods::window;
 
@@ -39,7 +39,7 @@ fn gate(seen: &Observed) -> Gate<'_> {
 }
 
 /// Judges the templates that the StatefulSets would get now, so that no Snapshot is taken for an upgrade that something
-/// else holds back. A restore starts from a Snapshot anyway.
+/// else holds back. That of the control plane comes first. A restore starts from a Snapshot anyway.
 pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Option<HeldUpgrade> {
     let gate = gate(seen);
     let raised =
@@ -48,15 +48,27 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
     let occasion =
         *occasions.first().filter(|it| gate.is_wanted(**it) && seen.data_phase() == DataPhase::Serving)?;
     let mut wait = gate.upgrade(occasion, RECENT);
-    // Any pod that is evicted would start the upgrade, so the template waits for the window too.
-    if let Some(opening) = window::closed_until(&seen.spec, seen.now).filter(|_| seen.control_plane.is_some())
-    {
-        let start = opening.checked_sub(AHEAD_OF_WINDOW).ok().filter(|start| *start > seen.now);
-        if start.is_some() || wait.is_none() {
-            let message =
-                format!("{occasion} begins after a Snapshot, when spec.rollout.window opens at {opening}");
-            let wait = Wait { has_failed: false, message, request: None, again: start.or(Some(opening)) };
-            return Some(HeldUpgrade { sets, reason: up_to_date::OUTSIDE_WINDOW, wait });
+    // A template that no restart follows would let the Snapshot grow old, and any evicted pod would begin the upgrade.
+    // Pods restart for a new address in any case.
+    let address = templates[0].1.and_then(|it| it.annotations.get(ENDPOINT)).map(String::as_str);
+    if seen.control_plane.as_ref().is_some_and(|live| live.annotation(ENDPOINT) == address) {
+        let postponed = |reason, until: &str, again| {
+            let message = format!(
+                "{occasion} begins after a Snapshot, when {until}; for other changes of the pods until then, set \
+                 spec.version back"
+            );
+            let wait = Wait { has_failed: false, message, request: None, again };
+            Some(HeldUpgrade { sets: sets.clone(), reason, wait })
+        };
+        if let Some(opening) = window::closed_until(&seen.spec, seen.now) {
+            let start = opening.checked_sub(AHEAD_OF_WINDOW).ok().filter(|start| *start > seen.now);
+            if start.is_some() || wait.is_none() {
+                let until = format!("spec.rollout.window opens at {opening}");
+                return postponed(up_to_date::OUTSIDE_WINDOW, &until, start.or(Some(opening)));
+            }
+        }
+        if seen.ready() > 0 && etcd_lacks_a_member(seen) {
+            return postponed(up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, "all members of etcd are Ready", None);
         }
     }
     if let Some(wait) = wait.as_mut().filter(|_| seen.control_plane.is_none()) {
@@ -65,6 +77,13 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
     let wait = wait?;
     let reason = wait.reason(up_to_date::TAKING_SNAPSHOT, up_to_date::SNAPSHOT_FAILED);
     Some(HeldUpgrade { sets, reason, wait })
+}
+
+/// No Ready pod restarts until that has changed.
+fn etcd_lacks_a_member(seen: &Observed) -> bool {
+    let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
+    seen.etcd_record()
+        .is_some_and(|it| it.joining.is_some() || ready < it.members.len().max(seen.etcd_pods.len()))
 }
 
 /// The upgrade that begins with this template.

@@ -14,6 +14,7 @@ use crate::cluster::act::Action;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::template::ENDPOINT;
 
 /// Turns it on in half of the stories in which it matters. These dice are its own, so the other events stay as they are.
 pub fn add_to(seed: u64, events: &mut Vec<(Event, i64)>) {
@@ -189,6 +190,22 @@ fn h121_no_snapshot_is_taken_until_the_cluster_is_awake_and_the_window_opens() {
     world.edit(&json!({"rollout": {"window": {"schedule": opening, "durationMinutes": 2}}}));
     world.pass(1700);
     check(&world, "v1.35", 1);
+    world.pass(600);
+    check(&world, "v1.36", 1);
+}
+
+#[test]
+fn h121_the_snapshot_waits_for_a_member_that_is_down_but_not_for_the_window_if_the_address_is_lost() {
+    use Event::*;
+    let mut world = after((1, 3), None, &[(NodeDown(2), 60), (MinorUpgrade, 1800)]);
+    check(&world, "v1.35", 0);
+    world.happens(NodesUp);
+    world.pass(900);
+    check(&world, "v1.36", 1);
+
+    let mut world = after((1, 1), None, &[(CloseWindow, 0), (MinorUpgrade, 600)]);
+    world.api.control_plane.as_mut().unwrap().annotations.insert(ENDPOINT.into(), "former".into());
+    world.changed();
     world.pass(600);
     check(&world, "v1.36", 1);
 }
