@@ -36,6 +36,17 @@ const BYTES: usize = 1_000_000;
 const OBJECTS: usize = 630;
 const LONGEST_GAP: Duration = Duration::from_mins(1);
 
+/// The stack that k0s applies again if an API server is slow to start on so much data. The second attempt includes the first
+/// one's annotations in its checksums.
+const AUTOPILOT: [&str; 6] = [
+    "CustomResourceDefinition//controlnodes.autopilot.k0sproject.io (apiextensions.k8s.io/v1)",
+    "CustomResourceDefinition//plans.autopilot.k0sproject.io (apiextensions.k8s.io/v1)",
+    "CustomResourceDefinition//updateconfigs.autopilot.k0sproject.io (apiextensions.k8s.io/v1)",
+    "Namespace//k0s-autopilot (v1)",
+    "Role/k0s-autopilot/system:nodes:autopilot (rbac.authorization.k8s.io/v1)",
+    "RoleBinding/k0s-autopilot/system:nodes:autopilot (rbac.authorization.k8s.io/v1)",
+];
+
 pub async fn needs_no_user(run: &TestRun) -> Result<()> {
     let only = std::env::var("K0SMOTRON_ONLY").ok().filter(|it| !it.is_empty());
     let follow = async |part: &str| {
@@ -121,7 +132,8 @@ async fn sqlite_grows(run: &TestRun, disks: &Disks) -> Result<()> {
     drop(almost_full);
     restore(run).await?;
     has_grown(run, 0, "2Gi", "the restore").await?;
-    census.is_the_same("the restore").await?;
+    let bookkeeping = AUTOPILOT.map(|object| format!("{object}.metadata.annotations.k0s.k0sproject.io/"));
+    census.is_the_same_except(&bookkeeping.each_ref().map(String::as_str), "the restore").await?;
     run.delete(CAPI_CLUSTER, SHOP).await
 }
 

@@ -241,6 +241,18 @@ fn h129_members_restart_for_their_quota_at_once_and_outside_the_window_before_et
 }
 
 #[test]
+fn h129_a_member_whose_probe_fails_is_not_restarted_for_space_while_another_one_starts() {
+    let mut pending = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "1Gi");
+    pending.claims[0].fact.file_system_pending = Some(pending.now);
+    for seen in [grown(""), pending] {
+        let mut seen = measured(seen, [170, 170, 239]);
+        (seen.etcd_pods[2].created, seen.etcd_pods[2].fact.ready_since) = (Some(seen.now), None);
+        seen.etcd_pods[0].fact.ready_since = None;
+        assert!(!restarts(&seen));
+    }
+}
+
+#[test]
 fn h129_a_database_at_its_maximum_keeps_to_the_window() {
     let mut seen = measured(
         with_claims(&format!("{}\n{CLOSED}", of_etcd("maxSize: 1Gi")), "1Gi", "1Gi"),

@@ -64,7 +64,10 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
         };
         let small: Vec<_> = claims_of(seen, &size.template, &size.set.name).filter(too_small).collect();
         // Members restart for their quota anyway, and may be full before the kubelet has had its time.
-        let hurries = size.set.name == wanted.names.etcd() && self_growth::is_pressing(seen);
+        // One that is not Ready would restart without regard to the others.
+        let hurries = size.set.name == wanted.names.etcd()
+            && self_growth::is_pressing(seen)
+            && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
         let patience = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
         (!small.is_empty() || size.differs()).then_some(Growth { size, small, patience })
     };

@@ -157,7 +157,10 @@ pub fn restarts(seen: &Observed) -> impl Iterator<Item = (String, Timestamp)> {
     };
     let helps = seen.space.usage.is_some_and(|it| is_short(it) && !it.is_limited_by_quota) && is_fitted(seen);
     let grown = seen.etcd.as_ref().filter(|_| helps).and_then(|set| set.created);
-    seen.etcd_pods.iter().filter_map(move |pod| Some((pod.name.clone(), grown?)))
+    // One that is not Ready would restart at once, as a repair, although its probe may only be slow while another one starts.
+    let is_full = seen.space.usage.is_some_and(|it| it.is_full);
+    let pods = seen.etcd_pods.iter().filter(move |pod| is_full || pod.fact.ready_since.is_some());
+    pods.filter_map(move |pod| Some((pod.name.clone(), grown.filter(|at| pod.created < Some(*at))?)))
 }
 
 /// The warning. It stays while the database cannot be measured, because a full volume may be why.
@@ -191,8 +194,7 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
 }
 
 fn remedy(seen: &Observed, usage: Usage) -> String {
-    let awaits_restart =
-        || restarts(seen).zip(&seen.etcd_pods).any(|((_, grown), pod)| pod.created < Some(grown));
+    let awaits_restart = || restarts(seen).next().is_some();
     let field = match seen.spec.max_volume_size() {
         _ if usage.is_limited_by_quota => {
             "--quota-backend-bytes in spec.storage.etcd.args, up to a third of the volume"
