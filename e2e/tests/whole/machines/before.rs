@@ -10,7 +10,7 @@ use super::downloads::Downloads;
 use super::restores::pool_for_jobs;
 use super::{NAME, OnMachines};
 use crate::recovery::snapshots::before::{
-    MADE_AGAIN, backup, break_store, mend_store, occasion, stored, the_namespace_ends_with_a_broken_store,
+    backup, break_store, mend_store, occasion, stored, the_namespace_ends_with_a_broken_store,
 };
 use crate::recovery::snapshots::{shown, steps};
 use crate::recovery::store::Store;
@@ -105,7 +105,7 @@ impl Scenario<'_> {
         cluster.until_controllers(1).await?;
         cluster.until_all_run(&run.bed.k0s).await?;
         ensure!(!self.has_note("after-the-upgrade").await?, "a later write is left");
-        census.is_the_same_except(MADE_AGAIN, "the upgrade was undone").await?;
+        census.is_the_same("the upgrade was undone").await?;
         cluster.the_worker_reports_again().await
     }
 

@@ -21,8 +21,8 @@ use crate::support::{
     CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, answer, hosted_ready, name,
 };
 
-/// When k0s 1.35 starts on empty folders, it deletes its own CRD of EtcdMembers and creates it again.
-pub const MADE_AGAIN: &[&str] =
+/// When a pod of k0s 1.35 starts, it may delete its own CRD of EtcdMembers and create it again.
+const MADE_AGAIN: &[&str] =
     &["CustomResourceDefinition//etcdmembers.etcd.k0sproject.io", "APIService//v1beta1.etcd.k0sproject.io"];
 
 /// The value of `spec.backup`.
