@@ -139,7 +139,10 @@ fn failed_pull(status: &PodStatus) -> Option<(String, bool)> {
         let reason = waiting.reason.as_deref().filter(|it| PULL_FAILED.contains(it))?;
         let why = format!("{reason}: {}", waiting.message.as_deref().unwrap_or_default().trim());
         let lasts = LASTING.iter().any(|words| why.to_lowercase().contains(words));
-        Some((format!("({why:.250}); {remedy}, or add --snapshot-pull-secrets"), lasts))
+        // The runtime names the image first, and the cause last.
+        let end: String = why.chars().skip(why.chars().count().saturating_sub(120)).collect();
+        let why = if why.chars().count() > 250 { format!("{why:.125} ... {end}") } else { why };
+        Some((format!("({why}); {remedy}, or add --snapshot-pull-secrets"), lasts))
     })
 }
 

@@ -45,6 +45,10 @@ pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
             let what =
                 ObjectId::of::<Snapshot>(&snapshot.namespace().unwrap_or_default(), &snapshot.name_any());
             plan.effects.push(Effect::Delete { what, uid: snapshot.uid().unwrap_or_default() });
+            // A Snapshot owns no Job there. That goes second, because it shows that the files are gone.
+            if seen.hosting.is_some() && seen.job(Stage::DeleteFiles).is_some() {
+                plan.effects.push(Effect::Act(Action::RemoveJob(Stage::DeleteFiles)));
+            }
         }
         Step::Act(action) => {
             plan.disruptive = action == Action::StartJob(Stage::DeleteFiles);

@@ -106,6 +106,7 @@ fn s_13_an_image_that_cannot_be_pulled_names_its_flag_at_once_and_ends_the_job_u
         ),
         ("snapshot", "InvalidImageName", "", "--snapshot-image"),
         ("snapshot", "ErrImagePull", &long, "--snapshot-pull-secrets"),
+        ("snapshot", "ErrImagePull", &long, "401 Unauthorized"),
         ("etcd-tools", "ErrImagePull", "quay.io/etcd:v3: not found", "--image-registry"),
     ] {
         assert_failed(&after_a_second(name, reason, message), Cause::CannotStart, flag);

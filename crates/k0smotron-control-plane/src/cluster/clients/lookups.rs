@@ -2,13 +2,14 @@
 
 use std::sync::{Arc, PoisonError};
 
-use api::HostedCluster;
+use api::{HostedCluster, Snapshot};
 use reconcile::{Cache, Change, Entry, Key, Served};
 
 use super::hosted::Hosted;
 use crate::cluster::model::facts::ConfigMapFact;
 use crate::cluster::model::routes::RouteFact;
 use crate::cluster::rules::address::routing;
+use crate::cluster::rules::recovery::request;
 
 fn claimed_hosts(cluster: &Entry<HostedCluster>) -> Vec<String> {
     routing::claimed(&cluster.fact).map(str::to_owned).collect()
@@ -49,15 +50,14 @@ impl Hosted {
         routing::other_owner(cluster, host, &claimants, &holders)
     }
 
-    /// Whether another cluster has this data, and its record may be in other caches than these. Until it has been
-    /// reconciled, its uid stands in, which is the id of all data that no restore or move has brought.
-    pub fn has_distant_twin(&self, cluster: &Key, data_id: &str) -> bool {
+    /// Whether another cluster has the data of a Snapshot, and its record may be in other caches than these.
+    pub fn has_distant_twin(&self, cluster: &Key, snapshot: &Snapshot) -> bool {
         let all = self.management.clusters.all();
         let memory = self.management.memory.lock().unwrap_or_else(PoisonError::into_inner);
         all.iter().filter(|other| other.key() != *cluster).any(|other| {
             let known = memory.get(&other.key()).and_then(|it| it.data_id.as_deref());
             (self.remote.is_some() || other.fact.spec.hosting_kubeconfig().is_some())
-                && known.unwrap_or(other.uid()) == data_id
+                && request::may_have_data_of(&other.fact, known, snapshot)
         })
     }
 

@@ -59,11 +59,12 @@ impl Reader<'_> {
         seen.recovery.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
         seen.recovery.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
         let may_begin = request::keeps_down(seen);
+        let snapshot = asked.as_ref().and_then(|name| seen.recovery.snapshots.get(name));
         seen.recovery.has_twin =
             asked.filter(|_| may_begin).and_then(|name| seen.stored(&name)).is_some_and(|stored| {
                 let records = self.hosted.data_records(&stored.data_id);
                 records.iter().any(|map| seen.data_map().is_none_or(|own| own.uid != map.uid()))
-                    || self.hosted.has_distant_twin(key, &stored.data_id)
+                    || snapshot.is_some_and(|it| self.hosted.has_distant_twin(key, it))
             });
         let missing_right = self.read_rights(seen).await;
         if !seen.recovery.jobs_are_forbidden {

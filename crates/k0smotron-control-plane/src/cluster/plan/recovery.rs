@@ -117,10 +117,24 @@ pub(super) fn change(seen: &Observed, next: &DataRecord) -> Option<Effect<Action
     })
 }
 
+/// Creates the record of the data, if the spec needs one and there is none.
+pub(super) fn first_record(seen: &Observed) -> Option<Effect<Action>> {
+    if seen.data_record().is_some() || !inventory::needs_data_record(&seen.spec) {
+        return None;
+    }
+    let (name, body) = (seen.names().data_record(), json!({"data": DataRecord::first(&seen.origin).data()}));
+    let mut map = seen.origin.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
+    map.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), BLOCKED.to_owned());
+    if seen.lacks(&map) {
+        reconcile::if_absent(&mut map);
+    }
+    Some(Effect::apply(map))
+}
+
 /// What goes along with other steps, so that a Job which is refused does not end the maintenance of the cluster.
 pub(super) fn accompany(
     plan: &mut ClusterPlan,
-    Situation { seen, wanted, recovery, .. }: &Situation<'_>,
+    Situation { seen, recovery, .. }: &Situation<'_>,
     step: &Step,
 ) {
     if !seen.former.is_empty()
@@ -132,16 +146,7 @@ pub(super) fn accompany(
     }
     let Some(record) = seen.data_record() else {
         // Until then the record may still come back with the other objects (H-75).
-        if inventory::needs_data_record(wanted.spec) && owners::quiet_at(seen).is_none() {
-            let (name, body) =
-                (wanted.names.data_record(), json!({"data": DataRecord::first(&seen.origin).data()}));
-            let mut map = seen.origin.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
-            map.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), BLOCKED.to_owned());
-            if seen.lacks(&map) {
-                reconcile::if_absent(&mut map);
-            }
-            plan.independent.push(Effect::apply(map));
-        }
+        plan.independent.extend(first_record(seen).filter(|_| owners::quiet_at(seen).is_none()));
         return;
     };
     plan.independent.extend(change(seen, record));

@@ -38,7 +38,7 @@ pub async fn a_restore_there_loses_nothing(run: &TestRun) -> Result<()> {
     spec["storage"] = json!({"etcd": {"autoDeletePVCs": true}});
     move_there(run, &there, spec).await?;
     shop.apply_objects(&run.bed, &objects)?;
-    shop.ready(&run.bed.cluster, &run.progress).await?;
+    run.until_true(HOSTED_CONTROL_PLANE, SHOP, "Available").await?;
     let tenant = Tenant::moves_in(run, &pool.hosts[1], "shop-worker-0").await?;
     let guest = Guest { run, store, there, tenant };
     let step = async |name: &str| match name {
@@ -50,9 +50,10 @@ pub async fn a_restore_there_loses_nothing(run: &TestRun) -> Result<()> {
         "retention" => guest.old_files_are_deleted().await,
         "outage" => guest.a_snapshot_waits_for_the_end_of_an_outage().await,
         "sqlite" => guest.sqlite_is_restored().await,
+        "recover" => super::survivor::in_a_hosting_cluster(run, &guest.there, &guest.tenant).await,
         _ => bail!("there is no such step"),
     };
-    steps(run, "rights,image,restore,foreign,copy,retention,outage,sqlite", step).await?;
+    steps(run, "rights,image,restore,foreign,copy,retention,outage,sqlite,recover", step).await?;
     guest.leaves_only_a_last_snapshot().await?;
     run.delete(CAPI_CLUSTER, hosting_cluster::NAME).await?;
     delete_namespace(run).await
@@ -180,6 +181,10 @@ impl Guest<'_> {
     async fn a_snapshot_waits_for_the_end_of_an_outage(&self) -> Result<()> {
         let Self { run, there, .. } = self;
         let _outage = run.provokes("", ANY);
+        // Retention keeps for good what was taken before this time.
+        let path = r#"-o=jsonpath={.status.conditions[?(@.type=="Restoring")].lastTransitionTime}"#;
+        let restored_at = async || ask(run, &["get", "kmc", SHOP, path]).await;
+        let before = restored_at().await?;
         there.ask(&["cordon", &format!("{}-worker-0", hosting_cluster::NAME)]).await?;
         self.request("interrupted").await?;
         run.until_condition(SNAPSHOT, "interrupted", "Ready", "Taking", &["has not started"]).await?;
@@ -191,6 +196,7 @@ impl Guest<'_> {
         answer("the hosting cluster is back", || there.ask(&uncordon)).await?;
         run.until_true(SNAPSHOT, "interrupted", "Ready").await?;
         run.until_true(HOSTED_CONTROL_PLANE, SHOP, "Available").await?;
+        ensure!(restored_at().await? == before, "the outage has moved the end of the restore");
         there.until_no_job_is_left().await
     }
 
@@ -207,7 +213,7 @@ impl Guest<'_> {
         move_there(run, there, &mut spec).await?;
         let mut cluster = hosted(SMALL, &spec);
         cluster["metadata"]["namespace"] = json!(run.namespace);
-        run.apply(&[cluster]).await?;
+        run.apply(std::slice::from_ref(&cluster)).await?;
         run.until_true(CLUSTER, SMALL, "Available").await?;
         let census = Census::after_moving_in(run, SMALL).await?;
         let restore = ["restore", SMALL, "--from", &back_up(run, SMALL).await?, "--yes"];
@@ -216,6 +222,17 @@ impl Guest<'_> {
         apply(&crate::support::workload_client(run, SMALL).await?, &[later]).await?;
         shown(run, &PlugIn::of_administrator(run), &restore).await?;
         census.is_the_same("a restore of sqlite in a hosting cluster").await?;
+        run.delete(CLUSTER, SMALL).await?;
+        answer("its CAs and its volume are gone", || async {
+            let left = there.ask(&["get", "secrets,configmaps,pvc", "-o=name"]).await?;
+            ensure!(!left.contains(SMALL), "{left}");
+            Ok(())
+        })
+        .await?;
+        cluster["spec"]["restore"] = json!({"snapshot": restore[3]});
+        run.apply(&[cluster]).await?;
+        run.until_condition(CLUSTER, SMALL, "Restoring", "Restored", &[]).await?;
+        census.is_the_same("a new cluster there has started from the Snapshot").await?;
         run.delete(CLUSTER, SMALL).await
     }
 

@@ -70,7 +70,7 @@ impl<'a> HostingCluster<'a> {
 
     /// Each restore takes a new one.
     async fn add_volumes(&self) -> Result<()> {
-        for name in (0..12).map(|number| format!("volume-{number}")) {
+        for name in (0..20).map(|number| format!("volume-{number}")) {
             self.host.exec(&format!("mkdir -p -m 777 /var/lib/{name}")).await?;
             let spec = json!({
                 "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": format!("/var/lib/{name}")},

@@ -21,10 +21,10 @@ use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::names::short;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quorum::QuorumStep;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::script;
 use crate::cluster::rules::adoption::owners::is_restored;
-use crate::cluster::rules::etcd::regain::QuorumStep;
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::storage::{claims, deleted};
 

@@ -44,6 +44,19 @@ pub fn confirmed(seen: &Observed) -> Option<&str> {
     })
 }
 
+/// Whether a cluster may have the data of a Snapshot. The id of its data is not known if its hosting cluster has not
+/// answered since the manager started. That id is its uid, unless a restore or a move has brought the data.
+pub fn may_have_data_of(
+    cluster: &api::HostedCluster,
+    data_id: Option<&str>,
+    snapshot: &api::Snapshot,
+) -> bool {
+    let (own, theirs) = (&cluster.metadata, snapshot.spec.stored.as_ref().map(|it| &*it.data_id));
+    let is_named = own.namespace == snapshot.metadata.namespace
+        && own.name.as_ref() == Some(&snapshot.spec.cluster_name);
+    data_id.or(own.uid.as_deref()) == theirs || (data_id.is_none() && is_named)
+}
+
 /// The Snapshot to restore now.
 pub fn target(seen: &Observed) -> Option<&str> {
     let record = seen.data_record();

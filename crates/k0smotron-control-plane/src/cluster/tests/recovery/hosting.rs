@@ -6,8 +6,9 @@ use reconcile::{Effect, Next};
 use super::super::settled::ETCD;
 use super::world::World;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::hosting::{Hosting, Problem};
 use crate::cluster::plan::plan;
+use crate::cluster::rules::recovery::request;
 use crate::cluster::stays_in_management_cluster;
 
 #[test]
@@ -29,4 +30,34 @@ fn s12_a_snapshot_is_requested_in_the_management_cluster_and_the_record_of_the_d
     world.seen.hosting = Hosting::Reached;
     let request = Effect::create(snapshot_access::request("ns", "last", "one", FINAL));
     assert_eq!([request, record].map(|it| stays_in_management_cluster(&world.seen, &it)), [true, false]);
+}
+
+#[test]
+fn a_cluster_whose_hosting_cluster_does_not_answer_may_be_the_original_of_its_snapshots() {
+    let mut snapshot = World::new(ETCD).seen.recovery.snapshots.remove("old").unwrap();
+    snapshot.spec.cluster_name = "one".into();
+    for (name, uid, data_id, expected) in [
+        ("one", "moved", None, true),
+        ("two", "uid-1", None, true),
+        ("two", "moved", Some("uid-1"), true),
+        ("two", "moved", None, false),
+        ("one", "uid-1", Some("other"), false),
+    ] {
+        let mut cluster = api::HostedCluster::new(name, api::HostedControlPlaneSpec::default());
+        cluster.metadata.uid = Some(uid.into());
+        assert_eq!(request::may_have_data_of(&cluster, data_id, &snapshot), expected, "{name} {uid}");
+    }
+}
+
+/// Retention keeps for good what was taken before the last change of `Restoring`.
+#[test]
+fn s12_an_outage_keeps_the_condition_of_a_restore() {
+    let mut world = World::new(ETCD);
+    world.restore("old");
+    world.rounds(20);
+    let before = plan(&world.observed()).conditions;
+    let stored = reconcile::stored_conditions(&before, &serde_json::json!({}), None, world.seen.now);
+    world.seen.status.conditions = serde_json::from_value(stored).unwrap();
+    world.seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    world.says("Restoring", "Restored", "Snapshot old");
 }
