@@ -22,9 +22,12 @@ const FIRST_OFFER: Duration = Duration::from_secs(40);
 pub struct Options {
     /// The cluster
     name: Target,
-    /// Give up the writes that only other members have, without asking
+    /// Restart from the survivor without asking
     #[arg(long, short)]
     yes: bool,
+    /// Also give up, without asking, the PVCs of members that do not answer and may have newer data
+    #[arg(long)]
+    discard_unsaved: bool,
     /// How long to wait until the API and all members are back
     #[arg(long, default_value = "30m", value_parser = api::time_to_live::parse)]
     timeout: Duration,
@@ -59,6 +62,13 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
             options.yes || agrees("Recover it?")?,
             "nothing was changed; to recover without a question, pass --yes"
         );
+        if let claims @ [_, ..] = &maybe_newer(&offer)[..] {
+            output::note(&format!("These PVCs may have newer data than the survivor: {}", claims.join(" ")));
+            ensure!(
+                options.discard_unsaved || !options.yes && agrees("Give them up?")?,
+                "nothing was changed; bring back one of their members, or pass --discard-unsaved"
+            );
+        }
         request(management, &cluster, offer.confirmation.as_deref()).await?;
         course.awaited = offer.confirmation;
     } else {
@@ -146,9 +156,19 @@ fn consequences(offer: &RecoveryOffer) -> Result<String> {
     };
     Ok(format!(
         "This stops the cluster and restarts etcd from {name}.\n\
-         Writes after revision {revision}, which only other members can have, are lost for good.\n\
+         Writes after revision {revision} are lost for good.\n\
          When the API is back, the other members' PVCs are deleted, and new members join."
     ))
+}
+
+/// The PVCs that may be ahead of the survivor's. A finding in words that this release does not know counts as such.
+fn maybe_newer(offer: &RecoveryOffer) -> Vec<String> {
+    let survivor = offer.members.iter().find(|it| Some(&it.name) == offer.survivor.as_ref());
+    let is_doubtful = |member: &&MemberFinding| match member.revision {
+        Some(_) => member.revision > survivor.and_then(|it| it.revision),
+        None => member.problem.as_deref() != Some("its volume is lost"),
+    };
+    offer.members.iter().filter(is_doubtful).map(|it| format!("etcd-data-{}", it.name)).collect()
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -181,10 +201,13 @@ impl Course {
     fn next(&mut self, cluster: &Value) -> Next {
         let (reason, message) = health(cluster);
         let is_new = ids(cluster).all(|id| self.former.iter().all(|former| former != id));
+        // The manager removes a confirmation that it does not follow.
+        let is_requested = cluster["metadata"]["annotations"][RECOVER_ETCD].is_string();
+        let offered = text(cluster, "/status/etcd/recovery/confirmation");
         if is_recovering(cluster) {
             self.awaited = None;
             Next::Wait(message.to_owned())
-        } else if self.awaited.as_deref() == Some(text(cluster, "/status/etcd/recovery/confirmation")) {
+        } else if is_requested && self.awaited.as_deref() == Some(offered) {
             Next::Wait(String::new())
         } else if !is_new {
             Next::Dropped
@@ -206,7 +229,8 @@ mod tests {
             {"type": "Available", "status": if reason == "AllMembersHealthy" { "True" } else { "False" }},
         ]);
         let members: Vec<_> = ids.iter().map(|id| json!({"id": id})).collect();
-        json!({"status": {"conditions": conditions, "etcd": {"members": members, "recovery": offer}}})
+        let status = json!({"conditions": conditions, "etcd": {"members": members, "recovery": offer}});
+        json!({"metadata": {"annotations": {RECOVER_ETCD: "yes"}}, "status": status})
     }
 
     #[test]
@@ -224,9 +248,19 @@ mod tests {
         let read = |it: Value| offer(&cluster("QuorumLost", &[], &it)).unwrap().unwrap();
         let offered = read(json!({"members": members, "survivor": "e-1", "confirmation": "c"}));
         assert_eq!(findings(&offered), "  e-0: its volume is lost\n  e-1: has the writes up to revision 7");
-        assert!(consequences(&offered).unwrap().contains("from e-1.\nWrites after revision 7,"));
+        assert!(consequences(&offered).unwrap().contains("from e-1.\nWrites after revision 7 are lost"));
         let refused = read(json!({"members": members, "refusal": "a node is down"}));
         assert_eq!(consequences(&refused).unwrap_err().to_string(), "nothing was changed: a node is down");
+    }
+
+    #[test]
+    fn a_member_that_keeps_its_volume_and_does_not_answer_needs_its_own_consent() {
+        let members = json!([
+            {"name": "e-0", "problem": "its volume is lost"}, {"name": "e-1", "revision": 7},
+            {"name": "e-2", "problem": "it does not answer"}, {"name": "e-3", "revision": 6},
+        ]);
+        let offer = serde_json::from_value(json!({"members": members, "survivor": "e-1"})).unwrap();
+        assert_eq!(maybe_newer(&offer), ["etcd-data-e-2"]);
     }
 
     #[test]

@@ -102,6 +102,8 @@ pub enum QuorumStep {
     CreatePod(String),
     /// Delete the pod of this name, whose stage is over.
     DeletePod(String),
+    /// Remove a confirmation that fits no offer. It might fit again days later.
+    Withdraw,
 }
 
 /// How the names of a recovery's pods begin.

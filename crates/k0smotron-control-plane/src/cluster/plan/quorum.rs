@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use api::quorum::RECOVER_ETCD;
 use api::reasons::cluster::{etcd_healthy, events as event};
 use reconcile::{Effect, Event, Next};
+use serde_json::json;
 
-use super::{ClusterPlan, SOON, disrupt};
+use super::{ClusterPlan, SOON, annotate_cluster, disrupt};
 use crate::cluster::model::quorum::{QuorumStep, Stage};
 use crate::cluster::objects::{etcd, survivor};
 use crate::cluster::rules::permits::Permit;
@@ -36,6 +38,7 @@ pub(super) fn step(
         }
         QuorumStep::CreatePod(name) => (seen.etcd.as_ref().zip(seen.quorum_recovery()))
             .map(|(set, recovery)| Effect::create(survivor::pod(wanted, name, &set.fact, &recovery))),
+        QuorumStep::Withdraw => Some(annotate_cluster(seen, &json!({RECOVER_ETCD: null}))),
         QuorumStep::DeletePod(name) => {
             let pod = seen.recovery.quorum.pods.iter().find(|pod| pod.name == *name);
             permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, seen, pod))

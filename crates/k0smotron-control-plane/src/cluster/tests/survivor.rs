@@ -87,7 +87,8 @@ fn h124_a_confirmation_fits_only_the_data_that_was_shown() {
     assert!(plan(&seen).disruptive);
     assert_eq!(stage(&reconciled(seen.clone())), Some(Stage::Checking));
     seen.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 71;
-    assert_eq!(stage(&reconciled(seen)), None);
+    let seen = reconciled(seen);
+    assert_eq!((stage(&seen), seen.origin.annotations.get(RECOVER_ETCD)), (None, None));
 }
 
 #[test]

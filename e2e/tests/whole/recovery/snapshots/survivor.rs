@@ -107,7 +107,9 @@ async fn two_members_return_too_late(run: &TestRun, user: &PlugIn<'_>) -> Result
         survivor["revision"].is_number() && survivor["readyUntil"].is_null()
     };
     run.until(CLUSTER, SHOP, "the restarted survivor answers", is_asked_anew).await?;
-    let mut interrupted = user.command(&["recover", SHOP, "--yes"])?.spawn()?;
+    let (_, warning) = user.ends_with(1, &["recover", SHOP, "--yes"]).await?;
+    ensure!(warning.contains("newer data than the survivor: etcd-data-kmc-shop-etcd-0 "), "{warning}");
+    let mut interrupted = user.command(&["recover", SHOP, "--yes", "--discard-unsaved"])?.spawn()?;
     run.until_condition(CLUSTER, SHOP, "EtcdHealthy", "Recovering", &[SURVIVOR]).await?;
     interrupted.kill().await?;
     let (printed, ()) = tokio::try_join!(recover(run, user), former_members_stay_apart(run))?;

@@ -1,6 +1,6 @@
 //! The next step in the recovery of a lost quorum (H-124 to H-126). Each stage is recorded before anything follows from it:
 //!
-//! 1. The user has confirmed the present offer: begin.
+//! 1. The user has confirmed the present offer: begin. Any other confirmation is removed.
 //! 2. `Checking`: stop all pods, and try the survivor's database on a copy. Cancel if the confirmation is withdrawn, if the
 //!    quorum returns before the pods have stopped, or if a PVC would end with its pod.
 //! 3. `Rewriting`: make the survivor the only member of a new etcd, and record that.
@@ -28,7 +28,7 @@ impl QuorumStep {
         match self {
             Self::Begin(_) => Some(Disruption::RecoverQuorum),
             Self::DeletePod(_) => Some(Disruption::ScaleDown),
-            Self::Record(..) | Self::CreatePod(_) => None,
+            Self::Record(..) | Self::CreatePod(_) | Self::Withdraw => None,
         }
     }
 }
@@ -44,7 +44,12 @@ pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -
     if let Some(pod) = former.iter().find(|pod| !pod.deleting) {
         return step(QuorumStep::DeletePod(pod.name.clone()));
     }
-    let Some(recovery) = recovery else { return step(QuorumStep::Begin(confirmed(seen, offer?)?)) };
+    let Some(recovery) = recovery else {
+        seen.origin.annotations.get(RECOVER_ETCD)?;
+        return step(
+            offer.and_then(|it| confirmed(seen, it)).map_or(QuorumStep::Withdraw, QuorumStep::Begin),
+        );
+    };
     let end = QuorumStep::Record(Box::new(record.clone()), None);
     let Some(name) = name else {
         let are_deleted = etcd.claims.iter().all(|claim| !record.retired.contains(&claim.uid));
@@ -86,13 +91,17 @@ pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -
         (None, None, _) => wait(format!("pod {name} works on its database"), 2),
         (None, Some(cause), Stage::Checking) => wait(
             format!(
-                "pod {name} fails: {cause}; no data has changed; remove that cause, or the annotation {RECOVER_ETCD}"
+                "pod {name} fails: {cause}; no data has changed; remove that cause, or if it is in the spec, first cancel by \
+                 removing the annotation {RECOVER_ETCD}"
             ),
             10,
         ),
-        (None, Some(cause), _) => {
-            wait(format!("pod {name} fails: {cause}; remove that cause, and delete the pod"), 10)
-        }
+        (None, Some(cause), _) => wait(
+            format!(
+                "pod {name} fails: {cause}; changes of the spec do not reach it; remove that cause, and delete the pod"
+            ),
+            10,
+        ),
     }
 }
 
