@@ -88,6 +88,8 @@ pub(crate) struct Memory {
     pub(crate) lasting: Lasting,
     /// The recorded fields that the spec lacks although the CRD has them.
     pub(crate) removed_fields: Vec<String>,
+    /// When its features could last not be copied to its Cluster.
+    pub(crate) copy_failed: Option<Instant>,
     /// The step, while the object waits.
     waits_for: Option<&'static str>,
 }
@@ -165,7 +167,7 @@ impl<C: Controller> Driver<C> {
         }
     }
 
-    fn enqueue(&self, key: Key, lane: Lane, after: Duration) {
+    pub(crate) fn enqueue(&self, key: Key, lane: Lane, after: Duration) {
         self.queue.add(key, lane, clock::instant() + after);
         self.context.metrics().enqueued(C::NAME);
     }

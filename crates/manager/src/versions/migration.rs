@@ -74,12 +74,13 @@ impl Migration<'_> {
         let Some(crd) = crds.get_opt(&name).await?.filter(is_due).map(|crd| crd.metadata) else {
             return Ok(());
         };
+        let mut result = Ok(());
         if self.generation != crd.generation {
-            self.left = keys(self.context, self.kind).await?;
-            self.generation = crd.generation;
+            self.left = keys(self.context, self.kind, &mut result).await?;
+            // Objects that were left out are listed again at the next attempt.
+            self.generation = crd.generation.filter(|_| result.is_ok());
             self.pending.set(i64::try_from(self.left.len())?);
         }
-        let mut result = Ok(());
         for (key, listed) in std::mem::take(&mut self.left) {
             if let Err(error) = rewrite(self.context, self.kind, &key, listed.as_deref()).await {
                 result = Err(error).with_context(|| format!("cannot rewrite {key}"));
@@ -104,17 +105,24 @@ fn is_due(crd: &CustomResourceDefinition) -> bool {
 }
 
 /// With their resource versions. All are listed first, because the token for the next page expires within minutes.
-async fn keys(context: &Context, kind: &Kind) -> anyhow::Result<Vec<(Key, Option<String>)>> {
+async fn keys(
+    context: &Context,
+    kind: &Kind,
+    left_out: &mut anyhow::Result<()>,
+) -> kube::Result<Vec<(Key, Option<String>)>> {
     let (api, mut params, mut all) =
         (objects(context, kind, STORED, ""), ListParams::default().limit(PAGE), Vec::new());
     loop {
         let page = api.list_metadata(&params).await?;
         for object in &page {
             // A rewrite would prune what the CRD lacks (P-44).
-            let unknown =
-                reconcile::unknown_features(&object.annotations().into(), context.features()).join(",");
-            anyhow::ensure!(unknown.is_empty(), "{} uses the unknown features {unknown}", Key::of(object));
-            all.push((Key::of(object), object.resource_version()));
+            match reconcile::unknown_features(&object.annotations().into(), context.features()).join(",") {
+                none if none.is_empty() => all.push((Key::of(object), object.resource_version())),
+                unknown => {
+                    *left_out =
+                        Err(anyhow::anyhow!("{} uses the unknown features {unknown}", Key::of(object)));
+                }
+            }
         }
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {

@@ -8,7 +8,10 @@ use anyhow::{Context as _, Result};
 use api::kinds::{Kind, Version};
 use futures::TryStreamExt as _;
 use k0smotron_control_plane::{cluster, control_plane, join_token_request, time_to_live};
-use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, WatchEvent, WatchParams};
+use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
+use kube::api::{
+    Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams, WatchEvent, WatchParams,
+};
 use manager::bundle::{self, Bundle, IMAGE};
 use manager::features::FEATURES;
 use reconcile::{Context, Metrics, SHUTDOWN_GRACE, Scope};
@@ -223,12 +226,25 @@ async fn p_43_the_newer_manager_records_the_feature(bed: &Bed) -> Result<()> {
         ("K0sControlPlane", "metal", on_machines),
     ] {
         let of_cluster = json!({"controlPlaneRef": reference("controlplane", kind, name)});
-        bed.put(CORE, name, json!({"spec": of_cluster})).await?;
+        // Cluster API gives that label to a Cluster with a topology.
+        let metadata = json!({"labels": {"cluster.x-k8s.io/cluster-name": name}});
+        bed.put(CORE, name, json!({"metadata": metadata, "spec": of_cluster})).await?;
         bed.put(kind, name, json!({"metadata": bed.part_of(CORE, name).await?, "spec": spec})).await?;
     }
     for name in ["lite", "above", "below"] {
         bed.until("StatefulSet", &format!("kmc-{name}"), "it exists", Value::is_object).await?;
     }
+    let webhooks = Api::<ValidatingWebhookConfiguration>::all(bed.admin.clone());
+    let rule = json!({"apiGroups": ["cluster.x-k8s.io"], "apiVersions": ["*"], "resources": ["clusters"], "operations": ["UPDATE"]});
+    let down = json!({"metadata": {"name": "down"}, "webhooks": [{
+        "name": "down.example.com", "clientConfig": {"url": "https://127.0.0.1:1"}, "rules": [rule],
+        "sideEffects": "None", "admissionReviewVersions": ["v1"],
+    }]});
+    webhooks.create(&PostParams::default(), &serde_json::from_value(down)?).await?;
+    eventually("Clusters cannot be written", || async {
+        Ok(bed.edit(CORE, "below", json!({})).await.is_err())
+    })
+    .await?;
     bed.put("Snapshot", "alone", failed_snapshot("none")).await?;
     let is_recorded = |it: &Value| it["metadata"]["annotations"][RECORD] == FUTURE;
     for (kind, name) in USERS.into_iter().chain([("Snapshot", "alone")]) {
@@ -237,6 +253,10 @@ async fn p_43_the_newer_manager_records_the_feature(bed: &Bed) -> Result<()> {
         bed.edit(kind, name, annotations(json!({FUTURE: ""}))).await?;
         bed.until(kind, name, "the feature is recorded", is_recorded).await?;
     }
+    bed.edit("K0smotronControlPlane", "above", json!({"spec": {"controlPlaneFlags": ["--verbose"]}})).await?;
+    let follows = |it: &Value| it["spec"]["controlPlaneFlags"][0] == "--verbose";
+    bed.until("Cluster", "above", "the work goes on without the copy", follows).await?;
+    webhooks.delete("down", &DeleteParams::default()).await?;
     for name in ["above", "below", "metal"] {
         bed.until(CORE, name, "it has a copy", |it| {
             it["metadata"]["annotations"].to_string().contains(FUTURE)
@@ -251,7 +271,9 @@ async fn p_43_the_newer_manager_records_the_feature(bed: &Bed) -> Result<()> {
         it["metadata"]["annotations"][RECORD].is_null()
     })
     .await?;
+    let with_copy = bed.read(CORE, "below").await?;
     tokio::time::sleep(Duration::from_secs(1)).await;
+    assert_eq!(bed.read(CORE, "below").await?, with_copy, "the copy does not come to rest");
     stop(manager).await;
     assert!(is_recorded(&bed.read("Cluster", "lite").await?));
     Ok(())
@@ -361,8 +383,11 @@ async fn p_44_the_newer_manager_does_all_that_was_left(bed: &Bed) -> Result<()> 
     }
     bed.until(CORE, "above", "it has expired", |it| it["metadata"]["deletionTimestamp"].is_string()).await?;
     bed.until("K0sControlPlane", "metal", "it has a Machine", |it| it["status"]["replicas"] == 1).await?;
-    let again = bed.read(CORE, "below").await?["metadata"]["annotations"].to_string();
-    assert!(again.contains(RECORD) && !again.contains("give-up"), "{again}");
+    let is_recorded_again = |it: &Value| {
+        let annotations = it["metadata"]["annotations"].to_string();
+        annotations.contains(RECORD) && !annotations.contains("give-up")
+    };
+    bed.until(CORE, "below", "what was given up counts again", is_recorded_again).await?;
     stop(manager).await;
     Ok(())
 }

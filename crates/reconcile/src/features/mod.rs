@@ -22,14 +22,17 @@ use crate::effect::{Condition, Event, Guard, Next, ObjectId};
 use crate::entry::{Entry, Key};
 use crate::errors::for_users;
 use crate::events::reference;
-use crate::status;
+use crate::queue::Lane;
 use crate::writer::{Outdated, Writer};
+use crate::{clock, status};
 pub use records::unknown_features;
 use records::{Names, Place, Records};
 
 /// When an object that is left alone is reconciled again. Its controller may not watch the Cluster on which the user gives
 /// a feature up, and the reconcile sends no request.
 const WHILE_HELD: Duration = Duration::from_secs(5);
+/// The pause after a failed write to a Cluster. A webhook that does not answer delays each attempt by ten seconds.
+const RETRY_COPY: Duration = Duration::from_secs(20);
 
 /// What one reconcile knows about the features of its object.
 pub(crate) struct Features {
@@ -140,15 +143,15 @@ impl<C: Controller> Driver<C> {
         writer: &Writer,
     ) -> Result<Option<Next>, Failure> {
         let wanted = if has_settled { used.clone() } else { used | &records.own() };
-        let Some((what, patch)) = records.next_write(&wanted) else { return Ok(None) };
-        let key = Key::new(entry.namespace(), &*what.name);
-        let guard = if *what == records.own.id {
-            Guard::Version(entry.version().to_owned())
-        } else {
-            let caches = self.context.caches_of(cluster_api::GROUP, "Cluster");
-            Guard::Uid(caches.iter().find_map(|cache| cache.uid(&key)).unwrap_or_default())
+        let Some(patch) = records.own_patch(&wanted) else {
+            let has_owner = cluster_api::cluster_owner(kube::Resource::meta(&entry.fact)).is_some();
+            let Some((cluster, patch)) = records.copy_patch(&wanted, has_owner).filter(|_| C::REPORTS_PAUSE)
+            else {
+                return Ok(None);
+            };
+            return Ok(self.write_copy(entry.key(), cluster, &patch, writer).await);
         };
-        match writer.patch(what, None, &guard, &patch).await {
+        match writer.patch(&records.own.id, None, &Guard::Version(entry.version().to_owned()), &patch).await {
             Ok(true) => Ok(Some(Next::In(Duration::ZERO))),
             Err(error) if !error.is::<Outdated>() => {
                 let error = error.context("cannot record the features in use");
@@ -157,5 +160,27 @@ impl<C: Controller> Driver<C> {
             }
             _ => Ok(Some(self.look_again(&entry.key()))),
         }
+    }
+
+    /// A failure holds up no work, because the outage that a control plane recovers from may also have hit the webhooks
+    /// of Cluster API.
+    async fn write_copy(&self, key: Key, cluster: &ObjectId, patch: &Value, writer: &Writer) -> Option<Next> {
+        if self
+            .remember(&key, |memory| memory.copy_failed)
+            .is_none_or(|at| clock::instant() >= at + RETRY_COPY)
+        {
+            let caches = self.context.caches_of(cluster_api::GROUP, "Cluster");
+            let uid =
+                caches.iter().find_map(|cache| cache.uid(&Key::new(&*key.namespace, &*cluster.name)))?;
+            match writer.patch(cluster, None, &Guard::Uid(uid), patch).await {
+                Ok(written) => return written.then_some(Next::In(Duration::ZERO)),
+                Err(error) => {
+                    tracing::warn!(error = for_users(&error), "cannot copy the record of features yet")
+                }
+            }
+            self.remember(&key, |memory| memory.copy_failed = Some(clock::instant()));
+        }
+        self.enqueue(key, Lane::Begun, RETRY_COPY);
+        None
     }
 }

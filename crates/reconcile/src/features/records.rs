@@ -38,6 +38,18 @@ pub(super) struct Place {
     pub(super) annotations: Pairs,
 }
 
+impl Place {
+    fn patch(&self, key: &str, wanted: &Names<'_>) -> Option<Value> {
+        let before: Names = names(self.annotations.get(key)).collect();
+        let mut annotations = json!({ key: (!wanted.is_empty()).then(|| list(wanted)) });
+        if !wanted.is_subset(&before) {
+            // What was given up during one rollback must not stay so for the next.
+            annotations[GIVE_UP] = Value::Null;
+        }
+        (before != *wanted).then(|| json!({"metadata": {"annotations": annotations}}))
+    }
+}
+
 pub(super) struct Records {
     /// The Clusters that the object belongs to: that of Cluster API, then that of `k0smotron.io`.
     pub(super) clusters: Vec<Place>,
@@ -96,24 +108,22 @@ impl Records {
         Some(Condition::new(PAUSED, true, reason, message))
     }
 
-    /// The next object whose record is not `wanted`, with its merge patch.
-    pub(super) fn next_write(&self, wanted: &Names<'_>) -> Option<(&ObjectId, Value)> {
-        let resource = &self.own.id.resource;
-        // The other providers may not write a Cluster, and the many Snapshots of one would need a copy each.
-        let is_control_plane =
-            resource.group == "controlplane.cluster.x-k8s.io" || resource.kind == "Cluster";
-        let cluster =
-            self.clusters.first().filter(|it| is_control_plane && it.id.resource.group == cluster_api::GROUP);
-        let copy = cluster.map(|cluster| (cluster, format!("{RECORD}.{}", resource.kind.to_lowercase())));
-        [(&self.own, RECORD.to_owned())].into_iter().chain(copy).find_map(|(place, key)| {
-            let before: Names = names(place.annotations.get(&key)).collect();
-            let mut annotations = json!({ key: (!wanted.is_empty()).then(|| list(wanted)) });
-            if !wanted.is_subset(&before) {
-                // What was given up during one rollback must not stay so for the next.
-                annotations[GIVE_UP] = Value::Null;
-            }
-            (before != *wanted).then(|| (&place.id, json!({"metadata": {"annotations": annotations}})))
-        })
+    /// The merge patch that corrects the object's own record.
+    pub(super) fn own_patch(&self, wanted: &Names<'_>) -> Option<Value> {
+        self.own.patch(RECORD, wanted)
+    }
+
+    /// The Cluster of Cluster API with the patch that corrects its copy, if the object is its control plane. The other
+    /// providers may not write a Cluster, and the many Snapshots of one would need a copy each.
+    pub(super) fn copy_patch(&self, wanted: &Names<'_>, has_owner: bool) -> Option<(&ObjectId, Value)> {
+        let cluster = self.clusters.first().filter(|it| it.id.resource.group == cluster_api::GROUP)?;
+        let ObjectId { resource, name, .. } = &self.own.id;
+        let is_control_plane = match &*resource.group {
+            "k0smotron.io" => resource.kind == "Cluster" && *name == cluster.id.name,
+            group => group == "controlplane.cluster.x-k8s.io" && has_owner,
+        };
+        let key = format!("{RECORD}.{}", resource.kind.to_lowercase());
+        Some((&cluster.id, cluster.patch(&key, wanted).filter(|_| is_control_plane)?))
     }
 }
 

@@ -27,7 +27,9 @@ fn control_plane(own: &[(&str, &str)], of_cluster: &[(&str, &str)]) -> Records {
 
 /// The kind and the annotations.
 fn next_write(records: &Records, wanted: &[&str]) -> Value {
-    let write = records.next_write(&wanted.iter().copied().collect());
+    let wanted = wanted.iter().copied().collect();
+    let own = records.own_patch(&wanted).map(|patch| (&records.own.id, patch));
+    let write = own.or_else(|| records.copy_patch(&wanted, true));
     json!(write.map(|(id, patch)| json!([id.resource.kind, patch["metadata"]["annotations"]])))
 }
 
@@ -64,6 +66,18 @@ fn p43_a_control_plane_is_recorded_first_and_then_its_cluster_and_nothing_else_i
     let snapshot =
         Records { own: place("k0smotron.io", "Snapshot", &[(RECORD, "a")]), ..control_plane(&[], &[]) };
     assert_eq!(next_write(&snapshot, &["a"]), json!(null));
+}
+
+#[test]
+fn p43_each_copy_has_one_writer() {
+    let copy = |mut own: Place, name: &str, has_owner| {
+        name.clone_into(&mut own.id.name);
+        Records { own, ..control_plane(&[], &[]) }.copy_patch(&Names::from(["a"]), has_owner).is_some()
+    };
+    let (hosted, on_machines) = (|| place("k0smotron.io", "Cluster", &[]), || control_plane(&[], &[]).own);
+    assert!(copy(hosted(), "shop", false) && copy(on_machines(), "any", true));
+    assert!(!copy(hosted(), "labelled", false) && !copy(on_machines(), "labelled", false));
+    assert!(!copy(place(cluster_api::GROUP, "Cluster", &[]), "shop", false));
 }
 
 #[test]

@@ -87,13 +87,16 @@ async fn p_44_an_object_with_an_unknown_feature_is_not_rewritten() -> Result<()>
         object(kind.kind, V1Beta1, "r", &json!({"clusterRef": {"name": "c", "namespace": "default"}}));
     request["metadata"]["annotations"] = json!({"k0smotron.io/features": "spec.future"});
     let former = bed.api(&kind.api_version(V1Beta1), kind.kind, kind.plural, "default");
-    let created = former.create(&PostParams::default(), &serde_json::from_value(request)?).await?;
+    let created = former.create(&PostParams::default(), &serde_json::from_value(request.clone())?).await?;
+    request["metadata"] = json!({"name": "plain"});
+    let plain = former.create(&PostParams::default(), &serde_json::from_value(request)?).await?;
 
     let this = Installation::on(bed, &[Bundle::Standalone]).await?;
     let manager = this.manager(Bundle::Standalone, &[]).await?;
     let says_why = || async { Ok(manager.log().contains("default/r uses the unknown features spec.future")) };
     eventually("the log says why", says_why).await?;
     assert_eq!(former.get("r").await?.resource_version(), created.resource_version());
+    assert_ne!(former.get("plain").await?.resource_version(), plain.resource_version());
     this.kubectl(&["annotate", CRD, "r", "k0smotron.io/give-up-features=spec.future"])?;
     let stored = || this.kubectl(&["get", "crd", CRD, "-o", "jsonpath={.status.storedVersions}"]);
     eventually("the migration ends", || async { Ok(stored()? == r#"["v1beta2"]"#) }).await
