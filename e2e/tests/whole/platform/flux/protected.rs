@@ -29,6 +29,11 @@ const NOTES: &str = "notes";
 const POOLED_WORKERS: &str = "shop-workers";
 const FILES: &str = "clusters/shop/cluster.yaml";
 const KUSTOMIZATION_FILE: &str = "flux/shop.yaml";
+/// k0s removes the budget of CoreDNS while a rollout leaves only one Node, and then creates it again.
+const NEW_BUDGET: [&str; 2] = [
+    "PodDisruptionBudget/kube-system/coredns (policy/v1).metadata.creationTimestamp",
+    "PodDisruptionBudget/kube-system/coredns (policy/v1).metadata.uid",
+];
 
 struct Protected<'a> {
     run: &'a TestRun,
@@ -186,7 +191,10 @@ impl Protected<'_> {
         self.tenant.can_use(&new_worker).await?;
         self.flux.until_applied(SHOP, &revision).await?;
         self.tenant
-            .finds_all_again(&format!("a rollout in which {new_worker} has replaced {old_worker}"))
+            .finds_all_again_except(
+                &NEW_BUDGET,
+                &format!("a rollout in which {new_worker} has replaced {old_worker}"),
+            )
             .await
     }
 
@@ -207,7 +215,7 @@ impl Protected<'_> {
         set_backup(store.backup()).await?;
         hosted_ready(run, SHOP, 1, 1).await?;
         self.suspend_flux(false).await?;
-        self.tenant.finds_all_again("a restore").await?;
+        self.tenant.finds_all_again_except(&NEW_BUDGET, "a restore").await?;
         self.refuses_deletions().await
     }
 
@@ -231,7 +239,7 @@ impl Protected<'_> {
         hosted_ready(run, SHOP, 1, 1).await?;
         self.suspend_flux(false).await?;
         self.flux.reconcile(KUSTOMIZATION, SHOP).await?;
-        self.tenant.finds_all_again("clusterctl move").await?;
+        self.tenant.finds_all_again_except(&NEW_BUDGET, "clusterctl move").await?;
         self.tenant.can_use(&self.pooled_worker().await?).await?;
         self.refuses_deletions().await
     }
