@@ -144,7 +144,8 @@ async fn the_upgrade_is_undone(run: &TestRun, store: &Store, tenant: &Tenant<'_>
     run.log(&format!("the upgrade took {:.0?} with Snapshot {snapshot}", began.elapsed()));
     tenant.can_use(WORKER).await?;
     tenant.ask(&["create", "configmap", "after-the-upgrade"]).await?;
-    let _refused = run.provokes(SHOP, &["UpgradeBlocked"]);
+    // The agent of konnectivity may be slow to return after the outage. The tenant reads a log through it in the end.
+    let _outage = run.provokes(SHOP, &["UpgradeBlocked", "KonnectivityUnhealthy"]);
     set_version(run, &run.bed.k0s).await?;
     shown(run, &PlugIn::of_administrator(run), &["restore", SHOP, "--from", &snapshot, "--yes"]).await?;
     until_it_runs(run, &run.bed.k0s).await?;
