@@ -75,11 +75,11 @@ pub fn restarts(observed: &Observed) -> Option<Restarts> {
     Some(Restarts { digest: update(observed).ok()?.digest(), due })
 }
 
-/// When time alone makes a warning or a restart due.
+/// When time alone makes a warning or a restart due, or changes the advice.
 pub fn times(observed: &Observed) -> impl Iterator<Item = Timestamp> {
-    validities(observed)
-        .flat_map(|(machine, it)| [Some(it.due()), Some(it.until), spared_until(machine)])
-        .flatten()
+    validities(observed).flat_map(|(machine, it)| {
+        [it.due(), it.step_at(observed.now).end, it.until].into_iter().chain(spared_until(machine))
+    })
 }
 
 /// Whose certificates expire, and when the first do.

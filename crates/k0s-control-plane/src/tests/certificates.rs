@@ -255,4 +255,10 @@ fn c97_the_offered_expiry_is_neither_later_than_the_real_one_nor_due_at_once() {
         observed.now += days(1);
     }
     assert_eq!(values.len(), 34, "the message should change once a month");
+    observed.now = "2027-01-31T09:53:00Z".parse().unwrap();
+    assert_eq!(
+        plan(&observed).next,
+        reconcile::Next::In(std::time::Duration::from_mins(1)),
+        "the offer gets stale"
+    );
 }

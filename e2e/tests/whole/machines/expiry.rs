@@ -96,7 +96,7 @@ impl OnMachines<'_> {
 
     /// The same edit shortens the certificates of the new controller.
     async fn is_replaced_as_told(&self) -> Result<()> {
-        let old = self.controllers().await?;
+        let old = self.only_controller().await?;
         self.edit(json!({"updateStrategy": "Recreate"})).await?;
         self.pretend_old_certificates().await?;
         self.is_told("ReplacementNeeded", "set spec.rollout.after to the current time").await?;
@@ -104,7 +104,9 @@ impl OnMachines<'_> {
         set_lifetime(&mut change, BRIEF_LIFETIME);
         self.edit(change).await?;
         self.until_nothing_is_asked().await?;
-        self.until_replaced(&old, 1).await?;
+        // `until_replaced` would backdate the join, from which the manager counts the lifetime.
+        self.run.until_deleted(MACHINE, name(&old)).await?;
+        self.until_controllers(1).await?;
         self.log("rollout.after has replaced the controller");
         Ok(())
     }

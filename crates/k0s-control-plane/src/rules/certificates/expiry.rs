@@ -1,5 +1,7 @@
 //! When the certificates of a controller expire at the earliest.
 
+use std::ops::Range;
+
 use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
@@ -56,13 +58,19 @@ impl Validity {
         self.until.duration_since(at) >= (self.margin() / 10).min(DAY * 6)
     }
 
-    /// A time until which the certificates last at least if the controller restarts at `now` or later. It moves only in
-    /// twelfths of the lifetime, so that a message with it does not change in every reconcile.
+    /// A time until which the certificates last at least if the controller restarts at `now` or later.
     pub fn after_restart_from(self, now: Timestamp) -> Timestamp {
-        let (late, step) = (now.duration_since(self.due()).as_secs(), (self.lifetime.as_secs() / 12).max(1));
-        let valid_for = self.lifetime.saturating_sub(BACKDATED);
-        let from_due = valid_for.saturating_add(SignedDuration::from_secs(late - late.rem_euclid(step)));
-        self.due().checked_add(from_due).unwrap_or(Timestamp::MAX)
+        self.step_at(now).start.checked_add(self.lifetime.saturating_sub(BACKDATED)).unwrap_or(Timestamp::MAX)
+    }
+
+    /// From `due` on, time counts in twelfths of the lifetime, so that a message does not change in every reconcile.
+    pub fn step_at(self, now: Timestamp) -> Range<Timestamp> {
+        let (late, length) =
+            (now.duration_since(self.due()).as_secs(), (self.lifetime.as_secs() / 12).max(1));
+        let start = late.max(0) / length * length;
+        let after =
+            |seconds| self.due().checked_add(SignedDuration::from_secs(seconds)).unwrap_or(Timestamp::MAX);
+        after(start)..after(start.saturating_add(length))
     }
 
     pub fn is_too_short(self) -> bool {
