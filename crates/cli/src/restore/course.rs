@@ -58,6 +58,11 @@ impl Course {
         if is_true(control_plane, "Paused") {
             return Next::Wait("The cluster is paused; the restore continues when it is resumed.".into());
         }
+        let available = condition(control_plane, "Available");
+        // While a hosting cluster cannot be used, the other conditions stay as they were.
+        if available["status"] == "Unknown" && control_plane["spec"]["remoteHostCluster"].is_object() {
+            return Next::Wait(step(available));
+        }
         let shown = condition(control_plane, restoring::TYPE);
         if shown["observedGeneration"] != control_plane["metadata"]["generation"]
             || shown["status"] == "Unknown"
