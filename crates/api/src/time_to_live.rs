@@ -12,7 +12,8 @@ use crate::reasons::cluster::events::{DELETE_AFTER_IGNORED, INVALID_DELETE_AFTER
 /// On a `k0smotron.io` Cluster or a Cluster of Cluster API: how long after its creation it is deleted.
 pub const DELETE_AFTER: &str = "k0smotron.io/delete-after";
 
-/// A label. While it is `true`, the API server refuses to delete the object, and the parts of a Cluster (H-120).
+/// The label with which the API server refuses to delete an object, and the parts of a Cluster (H-120). Every value but
+/// `false` protects, so that a typo costs no data.
 #[doc(hidden)]
 pub const DELETION_PROTECTION: &str = "k0smotron.io/deletion-protection";
 
@@ -47,7 +48,7 @@ impl TimeToLive {
                 return Self::Refused(INVALID_DELETE_AFTER, message);
             }
         };
-        if meta.labels.as_ref().and_then(|all| all.get(DELETION_PROTECTION)).is_some_and(|it| it == "true") {
+        if meta.labels.as_ref().and_then(|all| all.get(DELETION_PROTECTION)).is_some_and(|it| it != "false") {
             return ignored(&format!(
                 "the label {DELETION_PROTECTION} protects the cluster; remove the annotation, or it counts again when \
                  the label is removed"

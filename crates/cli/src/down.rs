@@ -92,7 +92,7 @@ fn ensure_unprotected(
 ) -> Result<()> {
     let name = name(object);
     ensure!(
-        label(object, DELETION_PROTECTION) != Some("true") || is_deleting(object),
+        label(object, DELETION_PROTECTION).is_none_or(|it| it == "false") || is_deleting(object),
         "cluster {name} is protected from deletion, so nothing was deleted; to lift that, run `{}`",
         kubectl(&format!("label {}.{}", kind.plural, kind.group), &format!("{name} {DELETION_PROTECTION}-"))
     );
@@ -264,6 +264,6 @@ mod tests {
             text.ends_with("`label clusters.k0smotron.io shop k0smotron.io/deletion-protection-`"),
             "{text}"
         );
-        assert!(refusal("false").is_none());
+        assert!(refusal("false").is_none() && refusal("True").is_some());
     }
 }

@@ -11,7 +11,7 @@ sections:
       **The time counts from creation, so an older cluster is deleted at once.**
   - name: k0smotron.io/deletion-protection
     place: Label on a standalone `k0smotron.io` Cluster, a Cluster API Cluster, or a single object
-    value: '`"true"`; `"false"` exempts one part of a protected cluster'
+    value: '`"true"`, or any other value but `"false"`, which exempts one part of a protected cluster'
     effect: The API server [refuses to delete](../deletion-protection.md) the object, and a Cluster's parts and namespace.
   - name: k0smotron.io/size
     place: Annotation on a Cluster API Cluster of a shipped class with a hosted control plane

@@ -41,7 +41,7 @@ fn h_120_a_protected_cluster_outlives_its_time() {
         })
     };
     assert_refused(&plan_of::<HostedCluster>("1s", labelled("true")), "deletion-protection");
-    assert_refused(&plan_of::<cluster_api::Cluster>("1s", labelled("true")), "deletion-protection");
+    assert_refused(&plan_of::<cluster_api::Cluster>("1s", labelled("yes")), "deletion-protection");
     assert_eq!(plan_of::<cluster_api::Cluster>("1s", labelled("false")).effects.len(), 1);
 }
 

@@ -53,12 +53,12 @@ fn time_is_over(name: &str) -> Vec<Value> {
     let (new, old) = (time("object"), time("oldObject"));
     let mut updates = deletions(&["cluster.x-k8s.io", "k0smotron.io"], "clusters");
     updates["operations"] = json!(["UPDATE"]);
-    let unprotected = json!({"key": LABEL, "operator": "NotIn", "values": ["true"]});
+    let is_unprotected = format!("object.metadata.?labels[?'{LABEL}'].orValue('false') == 'false'");
     let spec = json!({
         // The controller reports a value that is no duration.
         "failurePolicy": "Ignore",
-        "matchConstraints": {"objectSelector": {"matchExpressions": [unprotected]}, "resourceRules": [updates]},
-        "matchConditions": [{"name": "changes", "expression": format!("{new} != {old}")}],
+        "matchConstraints": {"resourceRules": [updates]},
+        "matchConditions": [{"name": "changes", "expression": format!("{new} != {old} && {is_unprotected}")}],
         "validations": [{
             // CEL has no clock, but the API server has just noted the time of this write.
             "expression": format!(
@@ -188,7 +188,9 @@ fn label_it(change: &str) -> String {
 }
 
 fn protected() -> Value {
-    json!({"matchLabels": {LABEL: "true"}})
+    json!({"matchExpressions": [
+        {"key": LABEL, "operator": "Exists"}, {"key": LABEL, "operator": "NotIn", "values": ["false"]},
+    ]})
 }
 
 /// With every version named, the API server converts nothing for the policy.

@@ -46,7 +46,7 @@ async fn a_hosted_cluster_keeps_its_keys_and_volumes(bed: &Bed) -> Result<()> {
     let mut parts = Vec::new();
     for (namespace, name) in [("shop", "shop"), ("shop", "shop-2"), ("other", "shop")] {
         bed.apply(namespace_named(namespace)).await?;
-        let labels = if (namespace, name) == ("shop", "shop") { json!({LABEL: "true"}) } else { json!({}) };
+        let labels = if (namespace, name) == ("shop", "shop") { json!({LABEL: "True"}) } else { json!({}) };
         bed.create_hosted(namespace, name, labels).await?;
         let mut claim = object("v1", "PersistentVolumeClaim", namespace, &format!("data-{name}"));
         claim["metadata"]["labels"] = json!({"app": "k0smotron", "cluster": name});
