@@ -10,12 +10,14 @@ use std::collections::BTreeMap;
 
 use api::Snapshot;
 use api::backup::{Backup, Before, SKIP_SNAPSHOT};
+use api::reasons::cluster::restoring;
 use api::reasons::snapshot::ready;
 use api::snapshot::BEFORE;
 use cluster_api::Reason;
 use cluster_api::conditions::find;
 use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::api::{ApiResource, DynamicObject, PostParams};
 use kube::{Api, ResourceExt as _};
 use reconcile::{Effect, Next, Plan};
@@ -87,6 +89,8 @@ pub struct Gate<'a> {
     pub annotations: &'a BTreeMap<String, String>,
     /// When it was created. Older Snapshots may be those of another cluster.
     pub created: Option<Timestamp>,
+    /// Its conditions. A Snapshot from before its last restore lacks what was written since.
+    pub conditions: &'a [Condition],
     /// What was read for it.
     pub facts: &'a Facts,
     /// The present time.
@@ -134,9 +138,11 @@ impl Gate<'_> {
     fn wait(&self, occasion: Occasion, still_counts: impl Fn(&Snapshot) -> bool) -> Option<Wait> {
         let (id, now) = (occasion.id(), self.now);
         let trigger = format!("{BEFORE}{id}");
+        let restored = find(self.conditions, restoring::TYPE).filter(|it| it.reason == restoring::RESTORED);
+        let since = self.created.max(restored.map(|it| it.last_transition_time.0));
         let is_own = |it: &&Snapshot| {
             it.trigger() == Some(&*trigger)
-                && Some(it.time()) >= self.created
+                && Some(it.time()) >= since
                 && it.metadata.deletion_timestamp.is_none()
         };
         let mut own: Vec<_> = self.facts.snapshots.iter().filter(is_own).collect();
@@ -176,9 +182,7 @@ impl Gate<'_> {
     }
 }
 
-fn ready_condition(
-    snapshot: &Snapshot,
-) -> Option<&k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition> {
+fn ready_condition(snapshot: &Snapshot) -> Option<&Condition> {
     find(&snapshot.status.as_ref()?.conditions, ready::TYPE)
 }
 

@@ -26,6 +26,7 @@ fn gate(observed: &Observed) -> Gate<'_> {
         backup: object.spec.backup.as_ref().filter(|_| observed.is_initialized()),
         annotations: object.annotations(),
         created: object.creation_timestamp().map(|time| time.0),
+        conditions: object.status.as_ref().map_or(&[], |status| &status.conditions),
         facts: &observed.before,
         now: observed.now,
     }

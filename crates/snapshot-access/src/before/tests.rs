@@ -25,7 +25,16 @@ impl Shop {
     fn at(&self, minute: i64) -> Gate<'_> {
         let Self { backup, annotations, facts } = self;
         let (created, now) = (Some(at(0)), at(minute));
-        Gate { namespace: "team", cluster: "shop", backup: Some(backup), annotations, created, facts, now }
+        Gate {
+            namespace: "team",
+            cluster: "shop",
+            backup: Some(backup),
+            annotations,
+            created,
+            conditions: &[],
+            facts,
+            now,
+        }
     }
 
     fn wait(&self, occasion: Occasion, minute: i64) -> Option<Wait> {

@@ -33,6 +33,7 @@ fn gate(seen: &Observed) -> Gate<'_> {
         backup: seen.spec.backup.as_ref().filter(|_| seen.has_served()),
         annotations: &seen.origin.annotations,
         created: seen.created,
+        conditions: &seen.status.conditions,
         facts: &seen.recovery.before,
         now: seen.now,
     }

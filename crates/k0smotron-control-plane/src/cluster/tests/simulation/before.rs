@@ -167,6 +167,19 @@ fn h121_with_a_broken_store_the_cluster_is_repaired_and_waits_for_the_store_or_t
 }
 
 #[test]
+fn h121_an_upgrade_that_is_repeated_right_after_a_restore_takes_a_new_snapshot() {
+    let mut world = after((1, 1), None, &[(Event::MinorUpgrade, TICK)]);
+    world.upgrade("v1.36", "v1.35");
+    world.pass(60);
+    world.happens(Event::RestoreNewest);
+    world.pass(300);
+    check(&world, "v1.35", 1);
+    world.happens(Event::MinorUpgrade);
+    world.pass(600);
+    check(&world, "v1.36", 2);
+}
+
+#[test]
 fn h121_an_upgrade_that_was_taken_back_takes_a_new_snapshot_later() {
     let mut world = after((1, 1), None, &[(Event::MinorUpgrade, TICK)]);
     world.upgrade("v1.36", "v1.35");
