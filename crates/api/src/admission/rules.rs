@@ -11,6 +11,7 @@ use super::{Admitted, data_loss, mounted_files};
 use crate::defaults::{K0S_VERSION, KineSource, PersistenceType};
 use crate::hosted::{HostedControlPlaneSpec, StorageType};
 use crate::join_token_request::JoinRole;
+use crate::reasons::k0s_control_plane::restoring;
 use crate::records::ALLOW_DOWNGRADE;
 use crate::security::{Secured, template_advice};
 use crate::{
@@ -155,9 +156,15 @@ impl Admitted for K0sControlPlane {
     }
 
     /// A version is refused only if it can follow neither the former one nor the one that runs, so that a user can take
-    /// back a change that has had no effect.
+    /// back a change that has had no effect. A lower one passes for a restore, and the controller follows it only with that.
     fn refused_change(&self, former: &Self) -> Option<ValidationError> {
-        let target = self.spec.k0s_version()?;
+        let (target, status) = (self.spec.k0s_version()?, former.status.as_ref()?);
+        let running: Version = status.version.as_deref()?.parse().ok()?;
+        let is_restored = self.spec.restore == former.spec.restore
+            && status.conditions.iter().any(|it| it.reason == restoring::RESTORED);
+        if target < running && self.spec.snapshot_to_restore().is_some() && !is_restored {
+            return None;
+        }
         let allowed =
             self.metadata.annotations.as_ref().and_then(|all| all.get(ALLOW_DOWNGRADE)?.parse().ok());
         let blocked = |from: Version| {
@@ -167,11 +174,16 @@ impl Admitted for K0sControlPlane {
             k0s::judge_upgrade(&facts).err()
         };
         blocked(former.spec.k0s_version()?)?;
-        let remedy = match blocked(former.status.as_ref()?.version.as_deref()?.parse().ok()?)? {
+        let remedy = match blocked(running)? {
             UpgradeBlocked::VersionSkip { from, to } if from < to => format!(
                 "upgrading more than one minor version at a time is not allowed by the Kubernetes skew policy; the \
                  cluster runs {from}"
             ),
+            why @ UpgradeBlocked::Downgrade { .. } => {
+                format!(
+                    "to undo an upgrade, set spec.restore.snapshot in the same edit; without a restore, {why}"
+                )
+            }
             other => other.to_string(),
         };
         Some(ValidationError::new("spec.version", self.spec.wanted_version()?, remedy))
@@ -253,5 +265,25 @@ impl Admitted for crate::K0sWorkerConfigTemplate {
             .chain(experimental)
             .chain(addresses.map(|it| it.to_string()))
             .collect()
+    }
+}
+
+#[test]
+fn the_version_of_controllers_goes_back_only_for_a_restore_that_is_still_to_come() {
+    use serde_json::{from_value, json};
+    let with = |version: &str, snapshot: Option<&str>| -> K0sControlPlane {
+        let restore = snapshot.map(|name| json!({"snapshot": name}));
+        let spec =
+            json!({"version": version, "restore": restore, "k0sConfigSpec": {}, "machineTemplate": {}});
+        let restored = json!({"type": "Restoring", "status": "False", "reason": "Restored", "message": "",
+            "lastTransitionTime": "2026-01-01T00:00:00Z"});
+        let status = json!({"version": version, "conditions": [restored]});
+        from_value(json!({"metadata": {}, "spec": spec, "status": status})).unwrap()
+    };
+    let refusal = |version, snapshot| with(version, snapshot).refused_change(&with("v1.36.3", Some("past")));
+    assert_eq!(refusal("v1.35.7", Some("before")), None);
+    assert!(refusal("v1.38.0", Some("before")).is_some());
+    for snapshot in [None, Some("past")] {
+        assert!(refusal("v1.35.7", snapshot).unwrap().remedy.contains("spec.restore.snapshot"));
     }
 }
