@@ -24,7 +24,7 @@ pub enum Rank {
 }
 
 const BY_REASON: [(Rank, &[&str]); 7] = [
-    (Rank::Cause, &["Hibernated"]),
+    (Rank::Cause, &["Hibernated", "Recovering"]),
     (
         Rank::Failure,
         &[

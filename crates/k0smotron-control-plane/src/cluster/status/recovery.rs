@@ -44,7 +44,13 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
                 ),
                 Err(_) => "restore it into a new cluster with a PVC".to_owned(),
             };
-            condition.message = format!("the newest Snapshot is {newest} ({how}); {}", condition.message);
+            let (cause, snapshot) = (&condition.message, format!("the newest Snapshot is {newest} ({how})"));
+            // A surviving member has newer data than any Snapshot, so its remedy comes first.
+            condition.message = if condition.reason == etcd_healthy::QUORUM_LOST {
+                format!("{cause}; {snapshot}")
+            } else {
+                format!("{snapshot}; {cause}")
+            };
         } else if condition.type_ == certificates_available::TYPE
             && let Some(offer) = new_cas::offer(seen, wanted, certificates)
         {
