@@ -8,6 +8,7 @@ use serde_json::Value;
 use testbed::control_plane::AuditEntry;
 
 use crate::operations::overlaps::WITH_QUOTA;
+use crate::operations::self_growth::WITH_FIXED_CLASS;
 use crate::support::{TestRun, kubectl};
 
 const INTERRUPTED: &str = "a Machine whose creation was interrupted; tested in crates/k0s-control-plane";
@@ -167,7 +168,9 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
         let is_restricted = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
             || entry.namespace.starts_with(crate::catalogue::NAME);
-        let is_provoked = is_restricted && entry.uri.contains("/pods?&dryRun=All");
+        let is_expansion = entry.resource == "persistentvolumeclaims" && entry.uri.contains("dryRun=All");
+        let is_provoked = (is_restricted && entry.uri.contains("/pods?&dryRun=All"))
+            || (entry.namespace == WITH_FIXED_CLASS && is_expansion);
         // The Go manager has the same ServiceAccounts, and the user agent of client-go.
         let is_ours = entry.user.starts_with(&ours) && !entry.user_agent.contains(" kubernetes/");
         is_ours && entry.code == 403 && !is_too_late && !is_provoked

@@ -380,7 +380,7 @@ reasons! {
             remedy: "",
         }
         INSPECTING "Inspecting" {
-            meaning: "Pods of etcd are Ready, and their members are not recorded yet, as after a take-over.",
+            meaning: "The members of etcd are not recorded yet, as after a take-over or on reused PVCs.",
             next: "If no member answers within 90 seconds, the reason becomes MembershipUnknown.",
             remedy: "",
         }
@@ -401,7 +401,7 @@ reasons! {
                      kubectl k0smotron recover, or restore a backup.",
         }
         RECOVERING "Recovering" {
-            meaning: "etcd has lost its quorum, and restarts from one member, as a user has asked.",
+            meaning: "The quorum is lost, and etcd restarts from one member, as a user has asked.",
             next: "When the API is back, the controller deletes the other members' PVCs, and adds new members.",
             remedy: "",
         }

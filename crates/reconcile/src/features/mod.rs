@@ -175,7 +175,7 @@ impl<C: Controller> Driver<C> {
             match writer.patch(cluster, None, &Guard::Uid(uid), patch).await {
                 Ok(written) => return written.then_some(Next::In(Duration::ZERO)),
                 Err(error) => {
-                    tracing::warn!(error = for_users(&error), "cannot copy the record of features yet")
+                    tracing::warn!(error = for_users(&error), "cannot copy the record of features yet");
                 }
             }
             self.remember(&key, |memory| memory.copy_failed = Some(clock::instant()));

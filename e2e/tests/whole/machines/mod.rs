@@ -141,7 +141,9 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "no-kubelets" => {
             Box::pin(open_etcd::three_controllers_without_kubelets_return_from_their_bucket(run))
         }
-        "unknown-feature" => Box::pin(unknown_feature::clusters_are_left_alone_until_their_features_are_known(run)),
+        "unknown-feature" => {
+            Box::pin(unknown_feature::clusters_are_left_alone_until_their_features_are_known(run))
+        }
         "k0s-backup" => {
             Box::pin(k0s_backup::the_commands_of_the_manual_restore_a_cluster_without_kubelets(run))
         }

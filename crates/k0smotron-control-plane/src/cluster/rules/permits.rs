@@ -137,10 +137,17 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
     let like = |other| blocks(blocker, other);
     match disruption {
         // While the cluster is down, one version could follow another that has never run.
-        NewTemplate(Etcd, Urgent) => is(&[CertificatesIncomplete, Down, EtcdUpgradeBlocked, SnapshotMissing(Etcd)]),
-        NewTemplate(set, _) => {
-            is(&[CertificatesIncomplete, Down, UpgradeBlocked, SnapshotMissing(set), KeysUnusable, DataSourceMissing])
+        NewTemplate(Etcd, Urgent) => {
+            is(&[CertificatesIncomplete, Down, EtcdUpgradeBlocked, SnapshotMissing(Etcd)])
         }
+        NewTemplate(set, _) => is(&[
+            CertificatesIncomplete,
+            Down,
+            UpgradeBlocked,
+            SnapshotMissing(set),
+            KeysUnusable,
+            DataSourceMissing,
+        ]),
         // A new pod could not start, or would start with a CA that nobody trusts (H-9).
         Restart(_, SafeRepair) => is(&[CertificatesUnusable]),
         Restart(set, Repair) => is(&[CertificatesUnusable, PvcsDeleted(set)]),

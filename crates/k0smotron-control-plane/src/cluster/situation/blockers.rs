@@ -41,7 +41,9 @@ impl Situation<'_> {
             Blocker::EtcdUpgradeBlocked => {
                 self.blocked.is_some() && upgrade::blocked_etcd(seen, &self.wanted).is_some()
             }
-            Blocker::SnapshotMissing(set) => self.held_upgrade.as_ref().is_some_and(|it| it.sets.contains(&set)),
+            Blocker::SnapshotMissing(set) => {
+                self.held_upgrade.as_ref().is_some_and(|it| it.sets.contains(&set))
+            }
             Blocker::Down => mode::is_down(seen),
             Blocker::TemplateHeldBack => self.templates_held_back,
             Blocker::TemplateChanging(Set::ControlPlane) => {

@@ -90,6 +90,8 @@ pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> 
         secrets_encrypted::TYPE,
         components_healthy::TYPE,
         endpoint_reachable::TYPE,
+        api::reasons::cluster::restoring::TYPE,
+        api::reasons::snapshot::backup_ready::TYPE,
     ];
     let of_deletion = (!seen.deleting).then_some(deleting::TYPE);
     types.into_iter().chain(of_deletion).filter_map(|type_| {

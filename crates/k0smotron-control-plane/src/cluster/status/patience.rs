@@ -25,7 +25,8 @@ fn ready_times(pods: &[Seen<PodFact>]) -> impl Iterator<Item = Timestamp> {
 
 /// Members restart in turn, and the condition may not be True between two of them, so each new pod has its time.
 fn end_for_etcd(seen: &Observed) -> Timestamp {
-    let created = seen.etcd_pods.iter().filter_map(|pod| pod.created);
+    let created = seen.etcd_pods.iter().map(|pod| pod.created).chain(seen.etcd.iter().map(|set| set.created));
+    let created = created.flatten();
     end(seen, etcd_healthy::TYPE, ready_times(&seen.etcd_pods).chain(created).max())
 }
 
