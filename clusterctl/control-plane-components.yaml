@@ -121,6 +121,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -1194,6 +1205,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -2303,6 +2325,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3006,6 +3039,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3743,6 +3787,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -6706,6 +6761,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -7334,6 +7399,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -7460,6 +7535,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -7868,6 +7953,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -8036,6 +8132,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -10337,6 +10443,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -10797,6 +10913,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -11209,6 +11335,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -14172,6 +14309,16 @@ spec:
                           hostPath:
                             description: Directory of the node, for type `hostPath`.
                             type: string
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                              storage class must allow expansion. Has no effect with other storage.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           persistentVolumeClaim:
                             description: >-
                               Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -14794,6 +14941,16 @@ spec:
                               persistence:
                                 description: The volume of each member.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -14920,6 +15077,16 @@ spec:
                               persistence:
                                 description: The volume of each replica.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -15134,6 +15301,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -15297,6 +15475,16 @@ spec:
                           persistence:
                             description: The volume of each member.
                             properties:
+                              maxSize:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                  Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                pattern: >-
+                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
                               size:
                                 anyOf:
                                 - type: integer
@@ -17598,6 +17786,16 @@ spec:
                           hostPath:
                             description: Directory of the node, for type `hostPath`.
                             type: string
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                              storage class must allow expansion. Has no effect with other storage.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           persistentVolumeClaim:
                             description: >-
                               Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -18057,6 +18255,16 @@ spec:
                               persistence:
                                 description: The volume of each replica.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -18268,6 +18476,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -21231,6 +21450,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -21859,6 +22088,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -21985,6 +22224,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -22304,6 +22553,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -22577,6 +22866,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -22745,6 +23045,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -25046,6 +25356,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -25506,6 +25826,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -25773,6 +26103,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -27978,8 +28348,13 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     objectSelector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -28028,7 +28403,7 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.resource.resource != 'clusters' && (request.userInfo.username in
       ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)'))
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)'))
     reason: Forbidden
     messageExpression: "'it is protected from deletion; to lift that, run `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection-`'"
 ---
@@ -28116,10 +28491,10 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.userInfo.username in ['system:kube-controller-manager',
       'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
-      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
-      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
-      !variables.isPart
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+      || has(params.metadata.deletionTimestamp) || oldObject.metadata.uid ==
+      params.metadata.uid || variables.labels[?'k0smotron.io/deletion-protection'].orValue('') ==
+      'false' || !variables.isPart
     reason: Forbidden
     messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.k0smotron.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
 ---
@@ -28139,8 +28514,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28173,8 +28553,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28211,8 +28596,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28311,10 +28701,10 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.userInfo.username in ['system:kube-controller-manager',
       'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
-      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
-      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
-      !variables.isPart
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+      || has(params.metadata.deletionTimestamp) || oldObject.metadata.uid ==
+      params.metadata.uid || variables.labels[?'k0smotron.io/deletion-protection'].orValue('') ==
+      'false' || !variables.isPart
     reason: Forbidden
     messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.cluster.x-k8s.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
 ---
@@ -28334,8 +28724,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28381,8 +28776,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28419,8 +28819,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28456,8 +28861,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -28494,12 +28904,6 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    objectSelector:
-      matchExpressions:
-      - key: k0smotron.io/deletion-protection
-        operator: NotIn
-        values:
-        - "true"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -28515,7 +28919,9 @@ spec:
   - name: changes
     expression: >-
       object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') !=
-      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')
+      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') &&
+      object.metadata.?labels[?'k0smotron.io/deletion-protection'].orValue('false') ==
+      'false'
   validations:
   - expression: >-
       duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')) == duration('0s') || dyn(object.metadata).managedFields.all(it, !has(it.time) || timestamp(it.time) < timestamp(dyn(object.metadata).creationTimestamp) + duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')))

@@ -88,6 +88,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3051,6 +3062,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -3679,6 +3700,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -3805,6 +3836,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -4124,6 +4165,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -4397,6 +4478,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -4565,6 +4657,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -6866,6 +6968,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -7326,6 +7438,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -7593,6 +7715,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32

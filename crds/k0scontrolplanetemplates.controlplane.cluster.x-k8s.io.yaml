@@ -102,6 +102,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -805,6 +816,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the

@@ -97,6 +97,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3060,6 +3071,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -3688,6 +3709,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -3814,6 +3845,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -4222,6 +4263,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -4390,6 +4442,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -6691,6 +6753,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -7151,6 +7223,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer

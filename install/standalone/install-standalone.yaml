@@ -112,6 +112,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3075,6 +3086,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -3703,6 +3724,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -3829,6 +3860,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -4148,6 +4189,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -4421,6 +4502,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -4589,6 +4681,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -6890,6 +6992,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -7350,6 +7462,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -7617,6 +7739,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -9549,8 +9711,13 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     objectSelector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -9599,7 +9766,7 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.resource.resource != 'clusters' && (request.userInfo.username in
       ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)'))
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)'))
     reason: Forbidden
     messageExpression: "'it is protected from deletion; to lift that, run `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection-`'"
 ---
@@ -9685,10 +9852,10 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.userInfo.username in ['system:kube-controller-manager',
       'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
-      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
-      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
-      !variables.isPart
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+      || has(params.metadata.deletionTimestamp) || oldObject.metadata.uid ==
+      params.metadata.uid || variables.labels[?'k0smotron.io/deletion-protection'].orValue('') ==
+      'false' || !variables.isPart
     reason: Forbidden
     messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.k0smotron.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
 ---
@@ -9707,8 +9874,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -9740,8 +9912,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -9777,8 +9954,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -9813,12 +9995,6 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    objectSelector:
-      matchExpressions:
-      - key: k0smotron.io/deletion-protection
-        operator: NotIn
-        values:
-        - "true"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -9834,7 +10010,9 @@ spec:
   - name: changes
     expression: >-
       object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') !=
-      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')
+      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') &&
+      object.metadata.?labels[?'k0smotron.io/deletion-protection'].orValue('false') ==
+      'false'
   validations:
   - expression: >-
       duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')) == duration('0s') || dyn(object.metadata).managedFields.all(it, !has(it.time) || timestamp(it.time) < timestamp(dyn(object.metadata).creationTimestamp) + duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')))

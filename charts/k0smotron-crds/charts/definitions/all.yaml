@@ -2462,6 +2462,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -3535,6 +3546,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -4647,6 +4669,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -5350,6 +5383,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -6090,6 +6134,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -9053,6 +9108,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -9681,6 +9746,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -9807,6 +9882,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -10215,6 +10300,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -10383,6 +10479,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -12684,6 +12790,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -13144,6 +13260,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -13559,6 +13685,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -16522,6 +16659,16 @@ spec:
                           hostPath:
                             description: Directory of the node, for type `hostPath`.
                             type: string
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                              storage class must allow expansion. Has no effect with other storage.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           persistentVolumeClaim:
                             description: >-
                               Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -17144,6 +17291,16 @@ spec:
                               persistence:
                                 description: The volume of each member.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -17270,6 +17427,16 @@ spec:
                               persistence:
                                 description: The volume of each replica.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -17484,6 +17651,17 @@ spec:
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
+                          before:
+                            description: |-
+                              What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                              plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                            items:
+                              description: What cannot be taken back without a Snapshot.
+                              enum:
+                              - MinorUpgrade
+                              - Deletion
+                              type: string
+                            type: array
                           encryptionSecretName:
                             description: |-
                               A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -17647,6 +17825,16 @@ spec:
                           persistence:
                             description: The volume of each member.
                             properties:
+                              maxSize:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                  Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                pattern: >-
+                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
                               size:
                                 anyOf:
                                 - type: integer
@@ -19948,6 +20136,16 @@ spec:
                           hostPath:
                             description: Directory of the node, for type `hostPath`.
                             type: string
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                              storage class must allow expansion. Has no effect with other storage.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           persistentVolumeClaim:
                             description: >-
                               Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -20407,6 +20605,16 @@ spec:
                               persistence:
                                 description: The volume of each replica.
                                 properties:
+                                  maxSize:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                                      Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
                                   size:
                                     anyOf:
                                     - type: integer
@@ -42349,6 +42557,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -45312,6 +45531,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -45940,6 +46169,16 @@ spec:
                       persistence:
                         description: The volume of each member.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -46066,6 +46305,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -46385,6 +46634,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -46658,6 +46947,17 @@ spec:
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
+                  before:
+                    description: |-
+                      What waits until a Snapshot is stored: `MinorUpgrade` of k0s or of a hosted etcd, and `Deletion` of the control
+                      plane. These Snapshots do not count towards `keep`. Default: nothing waits.
+                    items:
+                      description: What cannot be taken back without a Snapshot.
+                      enum:
+                      - MinorUpgrade
+                      - Deletion
+                      type: string
+                    type: array
                   encryptionSecretName:
                     description: |-
                       A Secret in this namespace whose key `identity` holds the output of `age-keygen`. Of several identities, the
@@ -46826,6 +47126,16 @@ spec:
                   persistence:
                     description: The volume of each member.
                     properties:
+                      maxSize:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                          Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
                       size:
                         anyOf:
                         - type: integer
@@ -49127,6 +49437,16 @@ spec:
                   hostPath:
                     description: Directory of the node, for type `hostPath`.
                     type: string
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Lets the PVC with sqlite double by itself, up to this size, whenever the database has used half of its space. Its
+                      storage class must allow expansion. Has no effect with other storage.
+                    pattern: >-
+                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
                   persistentVolumeClaim:
                     description: >-
                       Template for the PVC of each pod, for type `pvc`. Its name defaults to
@@ -49587,6 +49907,16 @@ spec:
                       persistence:
                         description: The volume of each replica.
                         properties:
+                          maxSize:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: |-
+                              Lets the volumes of etcd double by themselves, up to this size, whenever the database has used half of its space.
+                              Members then restart one at a time. Their storage class must allow expansion. Has no effect for NATS.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
                           size:
                             anyOf:
                             - type: integer
@@ -49854,6 +50184,46 @@ spec:
                       - name
                       type: object
                     type: array
+                  recovery:
+                    description: "While the quorum is lost: how far each member has got, and from which one etcd can restart."
+                    properties:
+                      confirmation:
+                        description: >-
+                          The value of the annotation `k0smotron.io/recover-etcd` that starts the
+                          recovery. It changes with the survivor's data.
+                        type: string
+                      members:
+                        description: The voting members.
+                        items:
+                          description: How far a member of etcd has got.
+                          properties:
+                            name:
+                              description: The name of its pod.
+                              type: string
+                            problem:
+                              description: Why etcd cannot restart from it.
+                              type: string
+                            readyUntil:
+                              description: >-
+                                When its pod stopped being Ready, which is up to a minute after its last
+                                contact with a quorum.
+                              format: date-time
+                              type: string
+                            revision:
+                              description: The revision of its last write.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      refusal:
+                        description: Why there is no recovery now, and what to do.
+                        type: string
+                      survivor:
+                        description: "The member from which etcd would restart: the most advanced one that answers."
+                        type: string
+                    type: object
                   replicas:
                     description: Number of members.
                     format: int32
@@ -52397,8 +52767,13 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     objectSelector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -52447,7 +52822,7 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.resource.resource != 'clusters' && (request.userInfo.username in
       ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)'))
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)'))
     reason: Forbidden
     messageExpression: "'it is protected from deletion; to lift that, run `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection-`'"
 ---
@@ -52535,10 +52910,10 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.userInfo.username in ['system:kube-controller-manager',
       'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
-      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
-      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
-      !variables.isPart
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+      || has(params.metadata.deletionTimestamp) || oldObject.metadata.uid ==
+      params.metadata.uid || variables.labels[?'k0smotron.io/deletion-protection'].orValue('') ==
+      'false' || !variables.isPart
     reason: Forbidden
     messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.k0smotron.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
 ---
@@ -52558,8 +52933,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52592,8 +52972,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52630,8 +53015,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52730,10 +53120,10 @@ spec:
       request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
       request.userInfo.username in ['system:kube-controller-manager',
       'system:serviceaccount:kube-system:generic-garbage-collector'] ||
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|k0smotron-controller-manager)') ||
-      has(params.metadata.deletionTimestamp) || oldObject.metadata.uid == params.metadata.uid ||
-      variables.labels[?'k0smotron.io/deletion-protection'].orValue('') == 'false' ||
-      !variables.isPart
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+      || has(params.metadata.deletionTimestamp) || oldObject.metadata.uid ==
+      params.metadata.uid || variables.labels[?'k0smotron.io/deletion-protection'].orValue('') ==
+      'false' || !variables.isPart
     reason: Forbidden
     messageExpression: "'cluster ' + string(variables.cluster) + ' is protected from deletion; to lift that, run `kubectl label clusters.cluster.x-k8s.io ' + string(variables.cluster) + ' -n ' + string(params.metadata.namespace) + ' k0smotron.io/deletion-protection-`' + (request.resource.resource == 'namespaces' ? '' : ', or for this object alone `' + 'kubectl label ' + request.resource.resource + (request.resource.group == '' ? '' : '.' + request.resource.group) + ' ' + string(oldObject.metadata.name) + ' -n ' + string(oldObject.metadata.namespace) + ' k0smotron.io/deletion-protection=false --overwrite`')"
 ---
@@ -52753,8 +53143,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52800,8 +53195,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52838,8 +53238,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52875,8 +53280,13 @@ metadata:
 spec:
   paramRef:
     selector:
-      matchLabels:
-        k0smotron.io/deletion-protection: "true"
+      matchExpressions:
+      - key: k0smotron.io/deletion-protection
+        operator: Exists
+      - key: k0smotron.io/deletion-protection
+        operator: NotIn
+        values:
+        - "false"
     parameterNotFoundAction: Allow
   matchResources:
     resourceRules:
@@ -52913,12 +53323,6 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    objectSelector:
-      matchExpressions:
-      - key: k0smotron.io/deletion-protection
-        operator: NotIn
-        values:
-        - "true"
     resourceRules:
     - apiGroups:
       - cluster.x-k8s.io
@@ -52934,7 +53338,9 @@ spec:
   - name: changes
     expression: >-
       object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') !=
-      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')
+      oldObject.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s') &&
+      object.metadata.?labels[?'k0smotron.io/deletion-protection'].orValue('false') ==
+      'false'
   validations:
   - expression: >-
       duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')) == duration('0s') || dyn(object.metadata).managedFields.all(it, !has(it.time) || timestamp(it.time) < timestamp(dyn(object.metadata).creationTimestamp) + duration(object.metadata.?annotations[?'k0smotron.io/delete-after'].orValue('0s')))
