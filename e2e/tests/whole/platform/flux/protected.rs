@@ -204,6 +204,7 @@ impl Protected<'_> {
 
     /// Without `spec.backup` nothing saves the volume, so the plugin must delete it, with the user's rights.
     async fn discards_its_volume(&self, store: &Store) -> Result<()> {
+        let _unsaved = self.run.provokes(SHOP, &["WaitingForVolumeDeletion"]);
         let (run, user) = (self.run, &PlugIn::of_administrator(self.run));
         let set_backup = async |backup: Value| {
             run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"backup": backup}})).await
@@ -229,7 +230,10 @@ impl Protected<'_> {
         self.suspend_flux(true).await?;
         hibernate(true).await?;
         run.until_true(HOSTED_CONTROL_PLANE, SHOP, "ReadyToMove").await?;
+        // clusterctl may delete a RemoteMachine a moment before its pooled host, both of which it has copied by then.
+        let left_behind = run.provokes("shop-host", &["CleanUpFailed"]);
         station.take(run).await?;
+        drop(left_behind);
         let left = ask(run, &["get", "cluster-api,kmc,pooledremotemachines", "-o=name"]).await?;
         ensure!(left.trim().is_empty(), "clusterctl has left {left}");
         ask(run, &["delete", "pvc", "--all", "--timeout=2m"]).await?;
