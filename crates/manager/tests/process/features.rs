@@ -321,7 +321,7 @@ async fn p_44_the_older_providers_write_only_their_reason(bed: &Bed) -> Result<(
     let of_clusters = async || {
         bed.census()
             .await
-            .map(|all| BTreeMap::from_iter(all.into_iter().filter(|it| !it.0.ends_with(" hosts"))))
+            .map(|all| all.into_iter().filter(|it| !it.0.ends_with(" hosts")).collect::<BTreeMap<_, _>>())
     };
     let (before, position) = (of_clusters().await?, bed.server.audit_position()?);
     let start = |bundle: Bundle| bed.manager(bundle.mode(), bundle, &["--insecure-diagnostics"]);

@@ -56,7 +56,8 @@ impl<'a> HostingCluster<'a> {
         }
         let kubeconfig = demo.ready(&run.bed.cluster, &run.progress).await?;
         let (client, values) = (workload_client(run, NAME).await?, Arc::<Mutex<BTreeSet<_>>>::default());
-        let secrets = watcher(Api::<Secret>::namespaced(client.clone(), &run.namespace), Default::default());
+        let secrets =
+            watcher(Api::<Secret>::namespaced(client.clone(), &run.namespace), watcher::Config::default());
         let seen = values.clone();
         let watch = tokio::spawn(secrets.default_backoff().applied_objects().for_each(move |secret| {
             let data = secret.ok().and_then(|it| it.data).unwrap_or_default();

@@ -54,8 +54,8 @@ pub async fn one_command_brings_back_the_cluster(run: &TestRun) -> Result<()> {
             "returning" => two_members_return_too_late(run, &user).await?,
             _ => bail!("there is no such step"),
         }
-        let (writes, gap) = writer.stop(workload_client(run, SHOP).await?).await?;
-        run.log(&format!("all {writes} acknowledged writes are there; the longest gap was {gap:.0} s"));
+        let (acknowledged, gap) = writer.stop(workload_client(run, SHOP).await?).await?;
+        run.log(&format!("all {acknowledged} acknowledged writes are there; the longest gap was {gap:.0} s"));
         let after = resource_version(&tenant).await?;
         ensure!(after > before + 1_000_000, "the resource version has gone from {before} only to {after}");
         hosted_ready(run, SHOP, 1, 3).await?;
