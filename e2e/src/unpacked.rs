@@ -1,4 +1,4 @@
-//! The k0s image with shared binaries, made by the script that `images/k0s/Dockerfile` runs.
+//! The k0s image with shared binaries and the launcher, made by the script that `images/k0s/Dockerfile` runs.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use sha2::{Digest as _, Sha256};
+use testbed::image::ImageBuilder;
 use testbed::tools;
 
 use crate::k0s::K0s;
@@ -15,6 +16,7 @@ use crate::{images, repo, run};
 pub const K0S_UNPACKED: &str = "testbed.local/k0s-unpacked";
 
 const K0S: &str = "usr/local/bin/k0s";
+const LAUNCHER: &str = "k0s-launcher";
 
 /// Whether the managers of the test bed give that image to new clusters. clusterctl passes the variable on to them.
 pub fn is_selected() -> bool {
@@ -26,8 +28,24 @@ pub fn name(version: &str) -> String {
     format!("{K0S_UNPACKED}:{}", version.replace("+k0s", "-k0s"))
 }
 
-/// Builds the image of hosted control planes with shared binaries.
+/// Builds the image of hosted control planes with shared binaries and the launcher.
 pub fn k0s_unpacked(k0s: &K0s) -> Result<PathBuf> {
+    with_shared_binaries(k0s)?.program(&launcher()?, &format!("/usr/local/bin/{LAUNCHER}")).build_cached()
+}
+
+/// The launcher that was built with this program, which is in a subfolder if it is a test, or else with the manager.
+fn launcher() -> Result<PathBuf> {
+    let program = std::env::current_exe()?;
+    let mut nearby = program.ancestors().skip(1).take(2).map(|folder| folder.join(LAUNCHER));
+    let path = match nearby.find(|path| path.is_file()) {
+        Some(path) => path,
+        None => repo::manager()?.with_file_name(LAUNCHER),
+    };
+    ensure!(path.is_file(), "{} does not exist; run cargo build --workspace --bins", path.display());
+    Ok(path)
+}
+
+fn with_shared_binaries(k0s: &K0s) -> Result<ImageBuilder> {
     ensure!(
         k0s.genuine(),
         "the k0s stand-in has no binaries to unpack; set K0S_BINARY to a release of k0s 1.36 or later"
@@ -39,7 +57,7 @@ pub fn k0s_unpacked(k0s: &K0s) -> Result<PathBuf> {
         let mode = fs::metadata(file)?.permissions().mode() & 0o7777;
         image = image.file(file, &file.strip_prefix(&root)?.to_string_lossy(), mode);
     }
-    image.build_cached()
+    Ok(image)
 }
 
 /// The files that the script adds to an image with this k0s. They stay in the cache until k0s or the script changes.
