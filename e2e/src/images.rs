@@ -10,7 +10,7 @@ use testbed::{Cluster, debian, machine};
 
 use crate::host_images::HostImages;
 use crate::k0s::K0s;
-pub use crate::unpacked::{K0S_UNPACKED, k0s_unpacked};
+pub use crate::unpacked::{K0S_UNPACKED, k0s_unpacked, with_k0s_unpacked};
 use crate::{run, stand_in, unpacked};
 
 /// The default etcd image of hosted control planes.

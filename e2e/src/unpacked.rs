@@ -30,7 +30,12 @@ pub fn name(version: &str) -> String {
 
 /// Builds the image of hosted control planes with shared binaries and the launcher.
 pub fn k0s_unpacked(k0s: &K0s) -> Result<PathBuf> {
-    with_shared_binaries(k0s)?.program(&launcher()?, &format!("/usr/local/bin/{LAUNCHER}")).build_cached()
+    with_k0s_unpacked(k0s, &name(&k0s.version))?.build_cached()
+}
+
+/// Begins that image under this name and tag.
+pub fn with_k0s_unpacked(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
+    Ok(with_shared_binaries(k0s, name)?.program(&launcher()?, &format!("/usr/local/bin/{LAUNCHER}")))
 }
 
 /// The launcher that was built with this program, which is in a subfolder if it is a test, or else with the manager.
@@ -45,13 +50,13 @@ fn launcher() -> Result<PathBuf> {
     Ok(path)
 }
 
-fn with_shared_binaries(k0s: &K0s) -> Result<ImageBuilder> {
+fn with_shared_binaries(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
     ensure!(
         k0s.genuine(),
         "the k0s stand-in has no binaries to unpack; set K0S_BINARY to a release of k0s 1.36 or later"
     );
     let root = unpack(&k0s.binary).with_context(|| format!("K0S_BINARY={}", k0s.binary.display()))?;
-    let mut image = images::with_k0s_as(k0s, &name(&k0s.version))?;
+    let mut image = images::with_k0s_as(k0s, name)?;
     // The link to k0s is not listed.
     for file in run::output("find", &[&root.to_string_lossy(), "-type", "f"])?.lines().map(Path::new) {
         let mode = fs::metadata(file)?.permissions().mode() & 0o7777;

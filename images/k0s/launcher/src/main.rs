@@ -1,8 +1,9 @@
 //! `k0s-launcher PROGRAM [ARG...]` lets unmodified k0s run as any user and without capabilities (H-140).
 //!
-//! k0s gives its files to the users of its components. If it is not root, it ignores that this fails, except for its
-//! kubeconfigs, where it ignores only "not supported". So the launcher installs a seccomp filter that gives this answer, and
-//! then becomes the program. The filter needs no privilege, adds to that of the container, and is inherited by all children.
+//! Two things stop k0s if it is not root. It gives its kubeconfigs to the users of its components, and tolerates only the
+//! answer "not supported". And it sets the modes of its directories, although a volume belongs to another user. The launcher
+//! installs seccomp filters that answer these calls, and then becomes the program. The filters need no privilege, add to that
+//! of the container, and are inherited by all children.
 
 use std::process::ExitCode;
 
@@ -14,17 +15,37 @@ fn fail(code: u8, message: &str) -> ExitCode {
     ExitCode::from(code)
 }
 
-/// Go changes the owner of a path with `fchownat` on every architecture, and k0s never changes that of an open file.
+/// On every architecture, Go changes the owner of a path with `fchownat`, and its mode with `fchmodat`.
 #[cfg(target_os = "linux")]
-fn make_chown_unsupported() -> Result<(), seccompiler::Error> {
-    use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
+fn install_filters() -> Result<(), seccompiler::Error> {
+    use seccompiler::{
+        BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
+        SeccompRule,
+    };
 
-    #[allow(clippy::useless_conversion, reason = "the number has 32 bits on some architectures")]
-    let calls = [(libc::SYS_fchownat.into(), Vec::new())].into();
-    let unsupported = SeccompAction::Errno(libc::EOPNOTSUPP.unsigned_abs());
+    /// A new directory has its mode from `mkdir` already. Keys and kubeconfigs have other modes, which still take effect.
+    const DIRECTORY_MODES: [u64; 3] = [0o755, 0o751, 0o750];
+    const MODE_ARGUMENT: u8 = 2;
+    const SUCCESS: i32 = 0;
+
+    let has_mode = |mode| {
+        let condition =
+            SeccompCondition::new(MODE_ARGUMENT, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, mode)?;
+        SeccompRule::new(vec![condition])
+    };
+    let of_directories = DIRECTORY_MODES.into_iter().map(has_mode).collect::<Result<_, _>>()?;
     let architecture = std::env::consts::ARCH.try_into()?;
-    let filter = SeccompFilter::new(calls, SeccompAction::Allow, unsupported, architecture)?;
-    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+    // A filter has only one answer. A call without rules gets it whatever its arguments are.
+    for (call, rules, errno) in
+        [(libc::SYS_fchownat, Vec::new(), libc::EOPNOTSUPP), (libc::SYS_fchmodat, of_directories, SUCCESS)]
+    {
+        #[allow(clippy::useless_conversion, reason = "the number has 32 bits on some architectures")]
+        let calls = [(call.into(), rules)].into();
+        let answer = SeccompAction::Errno(errno.unsigned_abs());
+        let filter = SeccompFilter::new(calls, SeccompAction::Allow, answer, architecture)?;
+        seccompiler::apply_filter(&BpfProgram::try_from(filter)?)?;
+    }
+    Ok(())
 }
 
 #[cfg(target_os = "linux")]
@@ -35,10 +56,10 @@ fn main() -> ExitCode {
     let Some(program) = args.next() else {
         return fail(FAILED, "no program was named; run k0s-launcher PROGRAM [ARG...]");
     };
-    if let Err(error) = make_chown_unsupported() {
+    if let Err(error) = install_filters() {
         let remedy =
             "run the pod on an amd64 or arm64 node whose container runtime allows the system call seccomp";
-        return fail(FAILED, &format!("the seccomp filter cannot be installed ({error}); {remedy}"));
+        return fail(FAILED, &format!("the seccomp filters cannot be installed ({error}); {remedy}"));
     }
     let error = std::process::Command::new(&program).args(args).exec();
     let code = if error.kind() == std::io::ErrorKind::NotFound { 127 } else { 126 };

@@ -22,13 +22,20 @@ fn complaint(output: &Output) -> String {
 
 #[test]
 fn h140_a_child_of_the_program_finds_chown_unsupported_and_may_do_all_else() {
-    // Everybody may give a file to its owner. With -R, chown uses the same system call as Go.
-    let script = r#"file=$(mktemp) && chmod 600 "$file" && echo changed; chown -R "$(id -u)" "$file" && echo given; rm "$file""#;
+    // Everybody may give a file to its owner. The chown of coreutils uses the same system call as Go.
+    let script = r#"file=$(mktemp) && chmod 600 "$file" && echo changed; chown "$(id -u)" "$file" && echo given; rm "$file""#;
     let plain = Command::new("sh").args(["-c", script]).output().unwrap();
     assert_eq!(plain.stdout, b"changed\ngiven\n", "{plain:?}");
     let launched = launch(&["sh", "-c", script]);
     assert_eq!((launched.status.code(), &launched.stdout[..]), (Some(0), &b"changed\n"[..]), "{launched:?}");
     assert!(complaint(&launched).contains("not supported"), "{launched:?}");
+}
+
+#[test]
+fn h140_the_modes_of_directories_are_accepted_without_effect_and_those_of_keys_take_effect() {
+    let script = r#"file=$(mktemp); for mode; do chmod 400 "$file"; chmod "$mode" "$file" && stat -c %a "$file"; done; rm "$file""#;
+    let output = launch(&["sh", "-c", script, "sh", "755", "751", "750", "600", "640", "644", "700"]);
+    assert_eq!(output.stdout, b"400\n400\n400\n600\n640\n644\n700\n", "{output:?}");
 }
 
 #[test]
