@@ -11,12 +11,13 @@ use super::prune::{prune, switched_off};
 use super::{ClusterPlan, annotate_cluster, disrupt, from_go, prune_routes};
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::{ClaimFact, Seen};
-use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
+use crate::cluster::model::tuned::TUNED;
 use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::objects::inventory::{self, Item, Part};
+use crate::cluster::objects::restricted::POD_USER;
 use crate::cluster::objects::{etcd, manifests, routes, script, service, survivor};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
 use crate::cluster::rules::etcd::survivor::is_looked_for;
@@ -31,7 +32,12 @@ use crate::cluster::situation::{Situation, former_routes};
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.wanted))];
     if let Some(repository) = &situation.wanted.image_to_record {
-        effects.push(annotate_cluster(situation.seen, &json!({UNPACKED_IMAGE: repository})));
+        let tuned = situation.wanted.origin.annotations.get(TUNED);
+        effects.push(annotate_cluster(situation.seen, &json!({UNPACKED_IMAGE: repository, TUNED: tuned})));
+    }
+    let user = situation.wanted.origin.annotations.get(POD_USER);
+    if user != situation.seen.origin.annotations.get(POD_USER) {
+        effects.push(annotate_cluster(situation.seen, &json!({POD_USER: user})));
     }
     let (cas, certificates) = (&situation.certificates.missing, &situation.certificates.due);
     if !cas.is_empty() || !certificates.is_empty() {
@@ -77,8 +83,8 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
         plan.independent.extend(retention::release(seen));
     }
     super::data::mark(plan, situation);
-    let unlabelled = claims::unlabelled(seen, wanted);
-    plan.independent.extend(unlabelled.into_iter().map(|claim| label(seen, claim)));
+    let unlabelled = claims::unlabelled(seen, wanted).into_iter().chain(claims::with_outdated_labels(seen));
+    plan.independent.extend(unlabelled.map(|claim| label(seen, claim)));
     for growth in &situation.growths {
         plan.independent.extend(growth.to_request().into_iter().map(|claim| Effect::Patch {
             what: ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name),
@@ -189,10 +195,10 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
     }
 }
 
-/// Labels a PVC with the uid of the cluster.
+/// Labels a PVC with the uid and the labels of the cluster.
 pub(super) fn label(seen: &Observed, claim: &Seen<ClaimFact>) -> Effect<Action> {
     let what = ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name);
     let mut object = part_of(&what, &claim.uid, json!({}));
-    object.metadata.labels = Some([(CLUSTER_UID.to_owned(), seen.origin.uid.clone())].into());
+    object.metadata.labels = Some(claims::labels(seen));
     Effect::apply(object)
 }

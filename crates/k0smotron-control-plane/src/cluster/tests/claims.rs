@@ -1,9 +1,10 @@
 //! Data that exists already: PVCs and the record of etcd's members.
 
 use reconcile::ConditionStatus;
+use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, settled};
-use super::world::{after, effects, with_spec};
+use super::world::{after, applied, effects, with_spec};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::plan::plan;
@@ -80,4 +81,26 @@ fn without_a_record_data_is_never_started_as_a_new_cluster() {
     assert_eq!(condition(&next, "EtcdHealthy").reason, "MembershipUnknown");
     assert!(!effects(&next).iter().any(|effect| effect.contains("etcd-members")));
     assert_eq!(after(seen, &next).etcd.unwrap().fact.replicas, 3, "members with data start by themselves");
+}
+
+/// A backup selects by these labels.
+#[test]
+fn h147_existing_pvcs_get_the_labels_of_their_cluster_and_no_pod_changes() {
+    const NAME: &str = "cluster.x-k8s.io/cluster-name";
+    let before = settled(ETCD);
+    let mut seen = before.clone();
+    let labels = [(NAME, "one"), ("app", "shop"), ("helm.toolkit.fluxcd.io/name", "one")];
+    seen.origin.labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+    seen.claims[1].labels.insert(NAME.into(), "other".into());
+    seen.claims[2].labels.insert("k0smotron.io/cluster-uid".into(), "former".into());
+    seen.claims[2].name = "etcd-data-kmc-one-etcd-7".into();
+    let written = |seen: &Observed, index: usize| {
+        applied(seen, ("PersistentVolumeClaim", &seen.claims[index].name))["metadata"]["labels"].take()
+    };
+    let wanted = json!({NAME: "one", "k0smotron.io/cluster-uid": "uid-1"});
+    assert_eq!([0, 1, 2].map(|index| written(&seen, index)), [wanted.clone(), wanted, Value::Null]);
+    let [old, new] = [&before, &seen].map(|it| applied(it, ("StatefulSet", "kmc-one-etcd"))["spec"].take());
+    assert!(old.is_object() && old == new);
+    seen.claims[0].labels.insert(NAME.into(), "one".into());
+    assert_eq!(written(&seen, 0), Value::Null);
 }

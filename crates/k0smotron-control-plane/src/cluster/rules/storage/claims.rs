@@ -1,7 +1,9 @@
 //! Which PVCs belong to this cluster, and which to a deleted cluster of the same name.
 
+use std::collections::BTreeMap;
+
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
-use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::labels::{CLUSTER_UID, COMPONENT, Component};
 use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Storage;
@@ -131,6 +133,21 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
     };
     claims.retain(|claim| !claim.deleting && !seen.origin.has_labelled(claim) && has_volume(claim));
     claims
+}
+
+/// The labels that the cluster passes on to its PVCs. They are written to the PVCs themselves, because selectors and claim
+/// templates cannot change (H-147). The StatefulSet has given them those of its selector.
+pub fn labels(seen: &Observed) -> BTreeMap<String, String> {
+    let mut labels = seen.origin.labels(Component::ControlPlane);
+    labels.retain(|key, _| !["app", "cluster", "component", COMPONENT].contains(&&**key));
+    labels
+}
+
+/// The cluster's PVCs that lack one of those labels, or have another value.
+pub fn with_outdated_labels(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let wanted = labels(seen);
+    let own = seen.claims.iter().filter(|claim| !claim.deleting && seen.origin.has_labelled(*claim));
+    own.filter(move |claim| wanted.iter().any(|(key, value)| claim.labels.get(key) != Some(value)))
 }
 
 /// The PVCs that would look like strangers once etcd has only so many pods, such as the empty substitute of a lost one.
