@@ -21,6 +21,7 @@ impl WorkloadCluster {
     pub async fn offer_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
         let mut object =
             DynamicObject::new("k0s", &resource()).within(KUBE_SYSTEM).data(json!({"spec": spec}));
+        remove_nulls(&mut object.data);
         avoid_empty_maps(&mut object.data);
         reveal_raw_args(&mut object.data);
         let done = self.ask("apply the k0s configuration", |client| async move {
@@ -79,6 +80,19 @@ fn reveal_raw_args(config: &mut Value) {
     }
 }
 
+/// A chart leaves a key such as `helm:` without a value when it has nothing to put there. k0s reads that as unset, but the
+/// API server rejects it in an apply. It does not look into the `values` of a worker profile.
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
+        Value::Object(map) => {
+            map.retain(|_, below| !below.is_null());
+            map.iter_mut().filter(|(key, _)| *key != "values").for_each(|(_, below)| remove_nulls(below));
+        }
+        _ => {}
+    }
+}
+
 /// When an applied map loses its last key, the API server turns it into `null` and rejects that.
 fn avoid_empty_maps(config: &mut Value) {
     remove_empty_maps(config);
@@ -114,6 +128,17 @@ mod tests {
         let mut empty = json!({});
         reveal_raw_args(&mut empty);
         assert_eq!(empty, json!({}), "the API server refuses a spec that is null");
+    }
+
+    #[test]
+    fn h16_keys_without_a_value_are_not_applied() {
+        let profiles = json!([{"name": "a", "values": {"evictionHard": null}}]);
+        let helm = json!({"repositories": null, "charts": [{"name": "a", "values": null}]});
+        let mut config =
+            json!({"spec": {"network": null, "extensions": {"helm": helm}, "workerProfiles": profiles}});
+        remove_nulls(&mut config);
+        let helm = json!({"charts": [{"name": "a"}]});
+        assert_eq!(config, json!({"spec": {"extensions": {"helm": helm}, "workerProfiles": profiles}}));
     }
 
     #[test]
