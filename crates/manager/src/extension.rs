@@ -96,6 +96,10 @@ async fn serve(flags: &Flags) -> anyhow::Result<()> {
     let context = Context::new(client.clone(), Scope::default(), metrics, stop.clone(), SHUTDOWN_GRACE);
     let extension = Extension::new(client.clone(), WorkloadClusters::new(&context, in_a_pod()))
         .with_features(crate::features::FEATURES);
+    let namespace = options.service.namespace.clone();
+    if namespace != crate::bundle::NAMESPACE && in_a_pod() {
+        tokio::spawn(crate::extension_config::keep_in(client.clone(), namespace));
+    }
     let (server, mut has_certificate) =
         webhook::start(client, context.metrics(), options, Some(Arc::new(extension)))?;
     let ready = Ready::new(true);

@@ -29,7 +29,7 @@ const NOT_RECONCILED: Reason = Reason::new(
     "NotReconciled",
     "No manager has reported on the present spec.",
     "A manager that runs does so within seconds.",
-    "If this lasts, check the pods in namespace k0smotron, and that the provider for this kind is installed.",
+    "If this lasts, check the pods of k0smotron-controller-manager, and that the provider for this kind is installed.",
 );
 
 /// One thing that is not as wanted.

@@ -10,7 +10,7 @@ use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod, Secret, Service};
 use kube::Api;
-use kube::api::{ApiResource, LogParams};
+use kube::api::{ApiResource, ListParams, LogParams};
 use serde_json::Value;
 
 use crate::management::{Management, kind, our_kind};
@@ -38,7 +38,7 @@ pub struct Collected {
 pub async fn collect(
     management: &Management,
     cluster: Option<&str>,
-    manager_namespace: &str,
+    manager_namespace: Option<&str>,
     patience: Duration,
 ) -> Collected {
     let mut unreadable = Vec::new();
@@ -80,8 +80,7 @@ pub async fn collect(
             .extract_if(.., |it| it["kind"] == "Event" && uids.contains(text(it, "/involvedObject/uid"))),
     );
 
-    let of_managers = Management { namespace: manager_namespace.to_owned(), ..management.clone() };
-    objects.extend(or_note(of_managers.list(&kind::<Pod>(), "control-plane=controller-manager").await));
+    objects.extend(or_note(managers(management, manager_namespace).await));
     let pods = objects.iter().filter(|it| it["kind"] == "Pod");
     let reads = pods.flat_map(|pod| {
         runs(pod).map(move |(container, previous)| log(management, pod, container, previous))
@@ -100,6 +99,25 @@ pub async fn collect(
         unreadable.push(format!("logs that did not arrive within {} s", patience.as_secs()));
     }
     Collected { objects, of_others, logs, unreadable }
+}
+
+/// The pods of k0smotron's managers. Those of other providers can share their namespace and their label (P-51).
+async fn managers(management: &Management, namespace: Option<&str>) -> Result<Vec<Value>> {
+    const LABEL: &str = "control-plane=controller-manager";
+    let namespace = if let Some(given) = namespace {
+        given.to_owned()
+    } else {
+        let ours = ListParams::default().labels(&format!("{LABEL},app.kubernetes.io/part-of=k0smotron"));
+        // A user who may not look at all namespaces may still read the usual one.
+        let found = Api::<Deployment>::all(management.client.clone()).list_metadata(&ours).await.ok();
+        let first = found.and_then(|all| all.items.into_iter().next()?.metadata.namespace);
+        first.unwrap_or_else(|| api::crd::NAMESPACE.to_owned())
+    };
+    let mut pods = Management { namespace, ..management.clone() }.list(&kind::<Pod>(), LABEL).await?;
+    pods.retain(|pod| {
+        name(pod).contains("k0smotron") || text(pod, "/metadata/namespace") == api::crd::NAMESPACE
+    });
+    Ok(pods)
 }
 
 /// Whether an object is a part of this cluster, or of any. Other workloads of the namespace are none of our business.

@@ -31,9 +31,9 @@ pub struct Options {
     /// The archive; by default a new file in the current folder
     #[arg(long, short)]
     file: Option<PathBuf>,
-    /// The namespace in which the managers run
-    #[arg(long, default_value = api::crd::NAMESPACE)]
-    manager_namespace: String,
+    /// The namespace in which the managers run; by default that of their Deployments, or k0smotron
+    #[arg(long)]
+    manager_namespace: Option<String>,
 }
 
 pub async fn run(management: &Management, options: &Options) -> Result<()> {
@@ -45,7 +45,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         find(management, target).await?;
     }
     let cluster = options.name.as_ref().map(|it| &*it.name);
-    let collected = collect::collect(management, cluster, &options.manager_namespace, Duration::MAX).await;
+    let collected =
+        collect::collect(management, cluster, options.manager_namespace.as_deref(), Duration::MAX).await;
     for why in &collected.unreadable {
         output::note(&format!("Left out: {why}"));
     }
@@ -59,7 +60,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
 
 /// Writes the bundle of a cluster for `up --logs-to`. The file gets the usual permissions, because another user may upload it.
 pub async fn save(management: &Management, cluster: &str, path: &Path, patience: Duration) -> Result<()> {
-    let collected = collect::collect(management, Some(cluster), api::crd::NAMESPACE, patience).await;
+    let collected = collect::collect(management, Some(cluster), None, patience).await;
     let files = files(&collected)?;
     pack(std::fs::File::create_new(path)?, &files, clock::now())?;
     // Other gaps are usual: the role `edit` can read neither the managers' pods nor the kinds of Cluster API.

@@ -14,6 +14,10 @@ pub const FILE: &str = "clusterctl/runtime-extension-components.yaml";
 pub(crate) const SERVICE: &str = "extension-webhook-service";
 /// The Secret of the certificate, whoever issues it.
 pub(crate) const SECRET: &str = "extension-webhook-server-cert";
+/// The name of the ExtensionConfig.
+pub(crate) const CONFIG: &str = "inplace-version-update-extensionconfig";
+/// Its annotation that names the Secret with the CA.
+pub(crate) const CA_FROM: &str = "runtime.cluster.x-k8s.io/inject-ca-from-secret";
 /// The name of the Deployment, the ServiceAccount and the NetworkPolicy.
 const APP: &str = "extension-webhook";
 
@@ -32,7 +36,12 @@ pub fn objects(image: &str) -> Vec<Value> {
         namespace(),
         json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": APP, "namespace": NAMESPACE } }),
     ];
-    all.extend(role("ClusterRole", "role", &roles::EXTENSION.iter().map(roles::rule).collect::<Vec<_>>()));
+    let mut rules: Vec<_> = roles::EXTENSION.iter().map(roles::rule).collect();
+    rules.push(json!({
+        "apiGroups": ["runtime.cluster.x-k8s.io"], "resources": ["extensionconfigs"], "resourceNames": [CONFIG],
+        "verbs": ["get", "patch"],
+    }));
+    all.extend(role("ClusterRole", "role", &rules));
     all.extend(role("Role", "certificate-role", &roles::for_certificate(SECRET)));
     all.extend([
         json!({
@@ -56,8 +65,8 @@ pub fn objects(image: &str) -> Vec<Value> {
         json!({
             "apiVersion": "runtime.cluster.x-k8s.io/v1beta2", "kind": "ExtensionConfig",
             "metadata": {
-                "name": "inplace-version-update-extensionconfig",
-                "annotations": { "runtime.cluster.x-k8s.io/inject-ca-from-secret": format!("{NAMESPACE}/{SECRET}") },
+                "name": CONFIG,
+                "annotations": { CA_FROM: format!("{NAMESPACE}/{SECRET}") },
             },
             "spec": { "clientConfig": { "service": { "namespace": NAMESPACE, "name": SERVICE, "port": 443 } } },
         }),

@@ -192,7 +192,10 @@ fn check_go(manager: &Manager, all: &[Manager], entry: &mut Entry) {
     }
     let elects = manager.args().any(|it| matches!(it, "--leader-elect" | "--leader-elect=true"));
     let is_scoped = manager.flag("--watch-filter").or(manager.flag("--namespace")).is_some();
-    if is_scoped || !elects || namespace(&manager.deployment) != api::crd::NAMESPACE {
+    // clusterctl and the operator upgrade a provider in the namespace that it has.
+    let keeps_namespace = namespace(&manager.deployment) == api::crd::NAMESPACE
+        || manager.deployment["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"].is_string();
+    if is_scoped || !elects || !keeps_namespace {
         entry.add(
             Code::DifferentLease,
             "it does not share a Lease with the new manager",

@@ -45,6 +45,11 @@ pub const EXAMPLES: &[Example] = &[
     (Code::SecondManager, |w| w.copy("Deployment/manager", "second"), stop),
     (Code::DifferentLease, |w| w.manager("v2.1.0", &["--leader-elect", "--watch-filter", "a"]), stop),
     (
+        Code::DifferentLease,
+        |w| w.set("Deployment/manager", "metadata.namespace", "kcm-system"),
+        |w| w.set("Deployment/manager", "metadata.labels", json!({"clusterctl.cluster.x-k8s.io": ""})),
+    ),
+    (
         Code::ManagedInstallation,
         |w| w.annotate("Deployment/manager", "meta.helm.sh/release-name", "r"),
         |w| w.annotate("Deployment/manager", "meta.helm.sh/release-name", ()),
