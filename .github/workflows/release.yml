@@ -110,14 +110,17 @@ jobs:
           cat refusal
           grep --quiet --extended-regexp '(manifest|name) unknown' refusal
         fi
-    - name: Push and sign images and charts
+    - name: Push and sign images, components and charts
       id: push
       run: |
         repository=${IMAGE%:*}
         digest=$(hack/push-image dist "$IMAGE")
         cosign sign --yes --recursive "$repository@$digest"
         printf 'repository=%s\ndigest=%s\n' "$repository" "$digest" >>"$GITHUB_OUTPUT"
-        for chart in k0smotron k0smotron-crds; do
+        skopeo copy --preserve-digests --digestfile pushed oci-archive:dist/k0smotron-components.tar.gz \
+          "docker://$repository-components:$GITHUB_REF_NAME"
+        cosign sign --yes "$repository-components@$(cat pushed)"
+        for chart in k0smotron k0smotron-crds k0smotron-providers; do
           charts=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts
           helm push "dist/$chart-${GITHUB_REF_NAME#v}.tgz" "oci://$charts" 2>&1 | tee pushed
           cosign sign --yes "$charts/$chart@$(sed -n 's/^Digest: //p' pushed)"

@@ -3,13 +3,16 @@
 use anyhow::{Result, ensure};
 
 use crate::install::Manager;
-use crate::{Files, REPOSITORY, TAG, source};
+use crate::{Files, REPOSITORY, TAG, operator, source};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The version of a chart that is installed from a clone.
 const UNRELEASED: &str = "\nversion: 0.0.0-dev\n";
+/// The chart for the Cluster API operator, which names the components instead of containing them.
+const PROVIDERS: &str = "k0smotron-providers";
+const NO_COMPONENTS: &str = "\ncomponents: \"\"\n";
 
-/// Both charts, packaged.
+/// All charts, packaged.
 pub fn files(manager: Manager) -> Result<Files> {
     let mut packaged = Files::default();
     for name in ["k0smotron", "k0smotron-crds"] {
@@ -19,6 +22,16 @@ pub fn files(manager: Manager) -> Result<Files> {
         }
         packaged.add(&format!("{name}-{VERSION}.tgz"), files.below(name).archive(&[])?);
     }
+    let mut providers = chart(PROVIDERS)?;
+    let values = str::from_utf8(providers.get("values.yaml")?)?.to_owned();
+    ensure!(
+        values.contains(NO_COMPONENTS),
+        "charts/{PROVIDERS}/values.yaml must have {}",
+        NO_COMPONENTS.trim()
+    );
+    let components = format!("\ncomponents: {}\n", operator::repository(manager)?);
+    providers.add("values.yaml", values.replace(NO_COMPONENTS, &components));
+    packaged.add(&format!("{PROVIDERS}-{VERSION}.tgz"), providers.below(PROVIDERS).archive(&[])?);
     Ok(packaged)
 }
 

@@ -9,6 +9,7 @@ pub mod charts;
 pub mod clusterctl;
 mod files;
 pub mod install;
+pub mod operator;
 pub mod plug_in;
 
 pub use files::Files;

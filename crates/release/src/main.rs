@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Parser;
 use release::install::{self, Manager};
-use release::{charts, clusterctl, plug_in};
+use release::{charts, clusterctl, operator, plug_in};
 
-/// Adds the files for kubectl, kustomize, Helm and clusterctl, and the archives of the plug-in, to a folder
+/// Adds the files for kubectl, kustomize, Helm, clusterctl and the operator, and the archives of the plug-in, to a folder
 #[derive(Parser)]
 struct Arguments {
     /// The folder, which has the programs and their notices
@@ -27,6 +27,7 @@ fn main() -> Result<()> {
         install::files(manager)?,
         clusterctl::files(manager)?,
         charts::files(manager)?,
+        operator::files(manager)?,
         plug_in::files(&dist)?,
     ];
     all.iter().try_for_each(|files| files.write(&dist))
