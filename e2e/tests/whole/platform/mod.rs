@@ -3,6 +3,7 @@
 mod flux;
 mod foreground;
 mod git;
+mod k0rdent;
 mod kept_data;
 mod operator;
 pub mod tenant;

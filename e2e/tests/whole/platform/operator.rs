@@ -1,7 +1,9 @@
-//! The Cluster API operator installs and upgrades our providers by the manual's commands, with real cert-manager.
+//! The Cluster API operator installs and upgrades our providers by the manual's commands, with real cert-manager. Then
+//! it installs them again as k0rdent would.
 
 use anyhow::{Context, Result, bail, ensure};
 use e2e::bed::NAMESPACE;
+use e2e::pool::{JOIN_PORT, Pool};
 use e2e::{images, repo};
 use release::install::Manager;
 use serde_json::{Value, json};
@@ -10,25 +12,30 @@ use testbed::process::Guard;
 use testbed::{agent, cluster_api};
 use tools::{Files, Tool};
 
-use super::{SHOP, ask, demo, namespace, program};
+use super::flux::helm_release;
+use super::{SHOP, ask, demo, k0rdent, namespace, program};
 use crate::recovery::snapshots::steps;
 use crate::support::{
     CAPI_CLUSTER, HOSTED_CONTROL_PLANE, POD, TestRun, WITHOUT_NODES, answer, hosted_ready, manual, name,
 };
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+const STEPS: &str = "operator,core,install,create,upgrade,delete,uninstall,provider-chart,helm,backup,plug-in,way-back,helm-uninstall";
 const IMAGE: &str = "testbed.local/cluster-api-operator:1";
 /// The core provider comes from a ConfigMap too, so that the operator downloads nothing.
 const CORE_FILES: &str = "gzip <core-components.yaml >components
 kubectl create configmap $VERSION --from-file components --from-file metadata=metadata.yaml --dry-run=client -o yaml |
-  kubectl apply -n capi-system --server-side -f -
-kubectl label -n capi-system configmap $VERSION provider=core
-kubectl annotate -n capi-system configmap $VERSION provider.cluster.x-k8s.io/compressed=true";
+  kubectl apply -n kcm-system --server-side -f -
+kubectl label -n kcm-system configmap $VERSION provider=core
+kubectl annotate -n kcm-system configmap $VERSION provider.cluster.x-k8s.io/compressed=true";
 
 pub async fn installs_and_upgrades_the_providers(run: &TestRun) -> Result<()> {
     agent::retire_signer(&agent::Options::of(&run.bed.cluster.dir())).await?;
     cluster_api::install_cert_manager_crds(&run.bed.cluster).await?;
     let _cert_manager = Guard(program(run, Tool::CertManager)?.start(&run.folder(&run.namespace)?)?);
+    let shared = &run.within(k0rdent::NAMESPACE, run.bed.k0s.clone())?;
+    let pool = &Pool::start(&run.bed, &run.namespace, 1, JOIN_PORT).await?;
+    pool.import_images(&run.bed.k0s).await?;
     let step = async |step: &str| match step {
         "operator" => install_the_operator(run).await,
         "core" => install_the_core_provider(run).await,
@@ -36,9 +43,21 @@ pub async fn installs_and_upgrades_the_providers(run: &TestRun) -> Result<()> {
         "create" => create_a_cluster(run).await,
         "upgrade" => an_upgrade_restarts_no_control_plane(run).await,
         "delete" => run.delete(CAPI_CLUSTER, SHOP).await,
+        "uninstall" => remove_the_providers(run).await,
+        "provider-chart" => k0rdent::the_chart_installs_the_providers(shared).await,
+        "helm" => k0rdent::helm_waits_for_the_cluster(shared, pool).await,
+        "backup" => k0rdent::a_backup_by_label_has_the_volumes(shared).await,
+        "plug-in" => k0rdent::the_plug_in_finds_only_our_managers(shared).await,
+        "way-back" => k0rdent::the_way_back_stops_only_our_managers(shared).await,
+        "helm-uninstall" => k0rdent::helm_removes_the_cluster(shared, pool).await,
+        "helm-release" => Box::pin(helm_release::waits_for_a_slow_cluster(shared, pool)).await,
         _ => bail!("there is no such step"),
     };
-    steps(run, "operator,core,install,create,upgrade,delete", step).await?;
+    let with_flux = helm_release::controller_folder().map(|_| "helm-release");
+    if with_flux.is_none() {
+        run.log("the step helm-release is left out, because K0SMOTRON_HELM_CONTROLLER is not set");
+    }
+    steps(run, &format!("{STEPS},{}", with_flux.unwrap_or_default()), step).await?;
     crate::rights::no_manager_lacks_a_right(run)
 }
 
@@ -71,15 +90,15 @@ async fn until_certificates_are_issued(run: &TestRun) -> Result<()> {
 
 async fn install_the_core_provider(run: &TestRun) -> Result<()> {
     let core = cluster_api::core_provider(&run.folder(&run.namespace)?)?;
-    run.apply(&[namespace("capi-system")]).await?;
+    run.apply(&[namespace(k0rdent::NAMESPACE)]).await?;
     manual::shell(run, &core.dir, &[], &CORE_FILES.replace("$VERSION", &core.version)).await?;
     let provider = [json!({
         "apiVersion": "operator.cluster.x-k8s.io/v1alpha2", "kind": "CoreProvider",
-        "metadata": {"name": core.name, "namespace": "capi-system"},
+        "metadata": {"name": core.name, "namespace": k0rdent::NAMESPACE},
         "spec": {"version": core.version, "fetchConfig": {"selector": {"matchLabels": {"provider": "core"}}}},
     })];
     answer("the operator's webhook answers", || run.apply(&provider)).await?;
-    cluster_api::available(&run.bed.cluster, "capi-system").await?;
+    cluster_api::available(&run.bed.cluster, k0rdent::NAMESPACE).await?;
     until_certificates_are_issued(run).await
 }
 
@@ -97,7 +116,17 @@ async fn follow_the_manual(run: &TestRun, version: &str) -> Result<()> {
     let is_new =
         |it: &&Value| it["spec"]["containers"][0]["image"] == image && e2e::demo::condition(it, "Ready");
     ensure!(pods.iter().filter(is_new).count() == 3, "not three managers run {image}");
-    // Each of these needs the conversion webhook of another provider.
+    each_provider_converts(run).await
+}
+
+/// The CRDs stay.
+async fn remove_the_providers(run: &TestRun) -> Result<()> {
+    let kinds = "bootstrapproviders,controlplaneproviders,infrastructureproviders";
+    ask(run, &["delete", kinds, "--all", "--namespace", NAMESPACE, "--timeout=3m"]).await.map(drop)
+}
+
+/// Each of these kinds needs the conversion webhook of another provider.
+pub async fn each_provider_converts(run: &TestRun) -> Result<()> {
     for (kind, group) in [
         ("K0sWorkerConfig", "bootstrap"),
         ("K0smotronControlPlane", "controlplane"),

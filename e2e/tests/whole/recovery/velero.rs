@@ -1,7 +1,7 @@
 //! The management cluster is lost. Real Velero restores a namespace into a new one, and Snapshots restore the data. The
 //! scenario removes the test bed that it is given, so it runs alone.
 
-mod server;
+pub mod server;
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -1,6 +1,7 @@
 //! Flux installs k0smotron and manages clusters, with the manual's Kustomizations.
 
 mod controllers;
+pub mod helm_release;
 pub mod protected;
 
 use std::fs;

@@ -15,12 +15,14 @@ use crate::support::{Kind, TIMEOUT, TestRun, manual};
 pub const BUCKET: &str = "velero";
 const LOCATION: Kind = ("velero.io", "v1", "BackupStorageLocation", "backupstoragelocations");
 
-/// Installs Velero, and runs it for as long as the commands under a heading take.
 pub async fn follow_the_manual(run: &TestRun, store: &Store, heading: &str) -> Result<()> {
+    during(run, store, &manual::blocks("docs/backup-and-move.md", heading, "sh run")?).await
+}
+
+/// Installs Velero, and runs it for as long as these commands take.
+pub async fn during(run: &TestRun, store: &Store, commands: &str) -> Result<()> {
     let _server = start(&run.within("velero", run.bed.k0s.clone())?, store).await?;
-    let commands = manual::blocks("docs/backup-and-move.md", heading, "sh run")?;
-    tokio::time::timeout(TIMEOUT, manual::shell(run, &run.folder("home")?, &[Tool::Velero], &commands))
-        .await?
+    tokio::time::timeout(TIMEOUT, manual::shell(run, &run.folder("home")?, &[Tool::Velero], commands)).await?
 }
 
 async fn start(run: &TestRun, store: &Store) -> Result<Guard> {
