@@ -124,6 +124,7 @@ pub const SNAPSHOT: Summary = {
             ready::NO_KUBELET,
             ready::DATABASE_UNAVAILABLE,
             ready::SECRET_UNUSABLE,
+            ready::ROLE_UNAVAILABLE,
             ready::JOB_FAILED,
         ],
         ..BY_READY

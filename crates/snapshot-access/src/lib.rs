@@ -4,7 +4,7 @@
 //! Promises: no cache keeps `sealedKeys`. Secrets are read only in the namespace of the Snapshot (S-6). A missing CRD or
 //! permission keeps no controller from starting.
 //!
-//! Does not know schedules or the steps of a restore, and never connects to a store.
+//! Does not know schedules or the steps of a restore, and connects to no address that a tenant chooses.
 
 pub mod before;
 mod control_plane;
@@ -13,6 +13,8 @@ mod jobs;
 mod readiness;
 mod sealing;
 mod secrets;
+mod sessions;
+mod sts;
 mod verdicts;
 
 use std::sync::{Arc, OnceLock};
@@ -31,6 +33,8 @@ pub use jobs::{JobState, remove_job, remove_task, start_job};
 pub use readiness::TAKEN_WITH;
 pub use sealing::{seal, unseal};
 pub use secrets::{Opened, storage};
+pub use sessions::{SERVICE_ACCOUNT, use_sts};
+pub use sts::Sts;
 use verdicts::Verdicts;
 
 /// Snapshots and their Jobs. All instances in a process share their watches.

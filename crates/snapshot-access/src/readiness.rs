@@ -1,6 +1,6 @@
 //! `BackupReady` is True only if a restore would work now (S-2). Beyond the latest Snapshot's result, in this order:
 //!
-//! 1. Both Secrets of `spec.backup` are usable, also before the first Snapshot.
+//! 1. Both Secrets of `spec.backup` are usable and a role gets a session, also before the first Snapshot.
 //! 2. The latest Snapshot opens.
 //! 3. It is not overdue.
 //! 4. It was taken with the present store, credentials and key.
@@ -91,8 +91,13 @@ impl Snapshots {
             Ok(present) => present,
             Err(why) => return Ok(Verdict::Unusable(why)),
         };
+        if let Ok(store) = self.store(namespace, &backup.s3).await?
+            && let Err(why) = self.with_session(namespace, store).await
+        {
+            return Ok(Verdict::NoSession(why));
+        }
         let Some((oldest, latest)) = ends else { return Ok(Verdict::Good) };
-        if let Err(why) = self.open(namespace, &latest.name_any()).await? {
+        if let Err(why) = self.open_keys(namespace, &latest.name_any()).await? {
             return Ok(Verdict::LatestLost(why));
         }
         let has_moved = latest.spec.stored.as_ref().is_some_and(|it| !is_in_place(it, backup));
@@ -100,7 +105,7 @@ impl Snapshots {
             return Ok(Verdict::Untried);
         }
         Ok(self
-            .open(namespace, &oldest.name_any())
+            .open_keys(namespace, &oldest.name_any())
             .await?
             .map_or_else(Verdict::OldestLost, |_| Verdict::Good))
     }
@@ -113,6 +118,7 @@ fn judge(latest: Condition, verdict: Verdict, missed: Option<Timestamp>, cluster
         (Verdict::Unusable(why), _) if latest.status != ConditionStatus::False => {
             not(ready::SECRET_UNUSABLE, why)
         }
+        (Verdict::NoSession(why), _) => not(ready::ROLE_UNAVAILABLE, why),
         _ if latest.status != ConditionStatus::True => latest,
         (Verdict::LatestLost(why), _) => not(reasons::NOT_RESTORABLE, why),
         (_, Some(due)) => not(
@@ -149,6 +155,7 @@ mod tests {
             (true, Verdict::LatestLost(why()), late, "False/NotRestorable"),
             (false, Verdict::Untried, late, "False/Latest"),
             (true, Verdict::Unusable(why()), None, "False/SecretUnusable"),
+            (true, Verdict::NoSession(why()), None, "False/RoleUnavailable"),
         ] {
             let shown =
                 judge(Condition::copied(reasons::TYPE, succeeded, "Latest", ""), verdict, missed, "shop");

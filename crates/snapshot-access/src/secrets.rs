@@ -45,13 +45,13 @@ pub fn storage(database: Database) -> Storage {
 }
 
 impl Snapshots {
-    /// The bucket with its credentials.
+    /// The bucket with its credentials. It signs URLs only after [`Self::with_session`].
     pub async fn store(&self, namespace: &str, s3: &S3) -> anyhow::Result<Result<Store, String>> {
         let name = &s3.secret_name;
         let Some(secret) = read_secret(self.context.client(), namespace, name).await? else {
             return Ok(Err(format!(
                 "Secret {namespace}/{name} (s3.secretName) does not exist; create it with the keys AWS_ACCESS_KEY_ID \
-                 and AWS_SECRET_ACCESS_KEY"
+                 and AWS_SECRET_ACCESS_KEY, or with AWS_ROLE_ARN"
             )));
         };
         let data = secret.data.unwrap_or_default();
@@ -79,8 +79,22 @@ impl Snapshots {
         })
     }
 
-    /// Reads a Snapshot and its two Secrets, and opens its keys.
+    /// Reads a Snapshot and its two Secrets, opens its keys, and gets a session if its store has a role.
     pub async fn open(&self, namespace: &str, name: &str) -> anyhow::Result<Result<Opened, String>> {
+        Ok(match self.open_keys(namespace, name).await? {
+            Ok(opened) => {
+                self.with_session(namespace, opened.store).await.map(|store| Opened { store, ..opened })
+            }
+            Err(why) => Err(why),
+        })
+    }
+
+    /// The same without a session.
+    pub(crate) async fn open_keys(
+        &self,
+        namespace: &str,
+        name: &str,
+    ) -> anyhow::Result<Result<Opened, String>> {
         let api = Api::<Snapshot>::namespaced(self.context.client().clone(), namespace);
         let found = if reconcile::is_object_name(name) { api.get_opt(name).await } else { Ok(None) };
         let found = found.with_context(|| format!("cannot read Snapshot {namespace}/{name}"))?;

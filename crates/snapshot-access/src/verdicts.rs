@@ -26,6 +26,8 @@ pub enum Verdict {
     Good,
     /// Why no Snapshot could be taken.
     Unusable(String),
+    /// Why the role of the store gets no session. No Secret tells when that changes, so it is asked again.
+    NoSession(String),
     /// Why the latest Snapshot does not open.
     LatestLost(String),
     /// The same for the oldest.
@@ -107,9 +109,9 @@ impl Verdicts {
         self.known().remove(key);
     }
 
-    fn end(&self, has_ended: impl Fn(&Key, &Question, bool) -> bool) {
+    fn end(&self, has_ended: impl Fn(&Key, &Question, Option<&Verdict>) -> bool) {
         for (key, _) in
-            self.known().extract_if(|key, (asked, verdict)| has_ended(key, asked, verdict.is_some()))
+            self.known().extract_if(|key, (asked, verdict)| has_ended(key, asked, verdict.as_ref()))
         {
             // An error means that the controller has stopped.
             let _ = self.wake.get().map(|wake| wake.send(key));
@@ -141,8 +143,9 @@ impl Verdicts {
             // A dead connection would never end.
             let patience = Duration::from_secs(SECONDS.into()) * 2;
             tokio::time::timeout(patience, Box::pin(self.watch(api, &mut version))).await??;
-            self.end(|_, asked, is_answered| {
-                !is_answered || asked.expires.is_some_and(|at| at <= clock::now())
+            self.end(|_, asked, verdict| {
+                matches!(verdict, None | Some(Verdict::NoSession(_)))
+                    || asked.expires.is_some_and(|at| at <= clock::now())
             });
         }
     }

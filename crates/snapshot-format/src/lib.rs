@@ -9,6 +9,7 @@ mod hidden;
 mod keys;
 mod proxy;
 mod report;
+mod session;
 mod store;
 pub mod task;
 #[cfg(test)]
@@ -19,6 +20,7 @@ pub use failure::{Cause, Failure};
 pub use hidden::Hidden;
 pub use keys::{FileKey, IDENTITY_KEY, Identities, Keys, PURPOSES, Pair, encryptor};
 pub use report::{Report, message, read_message};
+pub use session::{NoSession, Role, Session};
 pub use store::{Bucket, Method, Store, copy_path, file_path, manifest_path};
 pub use task::Storage;
 

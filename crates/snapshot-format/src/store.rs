@@ -6,9 +6,9 @@
 use std::time::{Duration, SystemTime};
 
 use jiff::Timestamp;
-use rusty_s3::{Credentials, S3Action as _, UrlStyle};
+use rusty_s3::{S3Action as _, UrlStyle};
 
-use crate::{Cause, Failure, Hidden, proxy};
+use crate::{Cause, Failure, Hidden, Role, Session, proxy};
 
 /// Stores without regions expect this one in signatures.
 const DEFAULT_REGION: &str = "us-east-1";
@@ -40,13 +40,24 @@ pub enum Method {
     Delete,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Credentials {
+    pub access_key: Hidden,
+    pub secret_key: Hidden,
+    pub session_token: Option<Hidden>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Access {
+    Keys(Credentials),
+    Role(Role, Option<Session>),
+}
+
 /// A bucket with its credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Store {
     bucket: rusty_s3::Bucket,
-    access_key: Hidden,
-    secret_key: Hidden,
-    session_token: Option<Hidden>,
+    access: Access,
     ca: Option<String>,
     proxy: Option<Hidden>,
     machine_proxy: Option<Hidden>,
@@ -91,16 +102,47 @@ impl Store {
             || Failure::new(Cause::InvalidStore, "the bucket's address is not an http or https URL");
         let endpoint = own.unwrap_or(&aws).parse().map_err(|_| invalid())?;
         let bucket = rusty_s3::Bucket::new(endpoint, style, bucket.name.to_owned(), region.to_owned());
+        let bucket = bucket.map_err(|_| invalid())?;
+        // As in the tools of AWS, keys count before a role.
+        let access = match value("AWS_ROLE_ARN").filter(|_| value("AWS_ACCESS_KEY_ID").is_none()) {
+            Some(arn) => Access::Role(Role::new(&arn, value("sessionMinutes").as_ref())?, None),
+            None => Access::Keys(Credentials {
+                access_key: required("AWS_ACCESS_KEY_ID")?,
+                secret_key: required("AWS_SECRET_ACCESS_KEY")?,
+                session_token: value("AWS_SESSION_TOKEN"),
+            }),
+        };
         Ok(Self {
-            bucket: bucket.map_err(|_| invalid())?,
-            access_key: required("AWS_ACCESS_KEY_ID")?,
-            secret_key: required("AWS_SECRET_ACCESS_KEY")?,
+            bucket,
+            access,
             ca: value("ca.crt").map(|pem| without_blanks(pem.expose())),
-            session_token: value("AWS_SESSION_TOKEN"),
             machine_proxy: proxy_in("machineProxy")?.unwrap_or_else(|| proxy.clone()),
             proxy,
             conditional_writes: choice("conditionalWrites", ["false", "true"])?.unwrap_or(true),
         })
+    }
+
+    /// The role that its Secret names in place of keys. Without [`Self::with_session`], its URLs have no signature.
+    pub fn role(&self) -> Option<&Role> {
+        match &self.access {
+            Access::Role(role, _) => Some(role),
+            Access::Keys(_) => None,
+        }
+    }
+
+    /// The same store, with a session of its role.
+    #[must_use]
+    pub fn with_session(mut self, session: Session) -> Self {
+        if let Access::Role(_, place) = &mut self.access {
+            *place = Some(session);
+        }
+        self
+    }
+
+    /// How long a URL is valid that should be so for `wanted`. It ends with the session of a role (S-16).
+    pub fn lifetime(&self, signed_at: Timestamp, wanted: Duration) -> Duration {
+        let Access::Role(_, Some(session)) = &self.access else { return wanted };
+        wanted.min(session.ends().duration_since(signed_at).try_into().unwrap_or_default())
     }
 
     /// The same store, once it has refused a conditional write.
@@ -122,9 +164,11 @@ impl Store {
     /// A text that changes with the address, the credentials and the route. Snapshots store its digest. Temporary
     /// credentials do not count, because they change all the time.
     pub fn settings(&self) -> Hidden {
-        let access = match self.session_token {
-            Some(_) => Hidden::new(format!("{} {}", self.bucket.base_url(), self.bucket.region())),
-            None => self.url(Method::Get, "any", Timestamp::UNIX_EPOCH, Duration::ZERO),
+        let place = format!("{} {}", self.bucket.base_url(), self.bucket.region());
+        let access = match &self.access {
+            Access::Role(role, _) => Hidden::new(format!("{place} {}", role.arn())),
+            Access::Keys(Credentials { session_token: Some(_), .. }) => Hidden::new(place),
+            Access::Keys(_) => self.url(Method::Get, "any", Timestamp::UNIX_EPOCH, Duration::ZERO),
         };
         let [here, there] = [self.proxy(), self.machine_proxy()].map(|it| it.map_or("", Hidden::expose));
         Hidden::new([here, access.expose(), self.ca().unwrap_or_default(), there].concat())
@@ -153,12 +197,18 @@ impl Store {
         signed_at: Timestamp,
         valid: Duration,
     ) -> Hidden {
-        let (key, secret) = (self.access_key.expose(), self.secret_key.expose());
-        let credentials = match &self.session_token {
-            Some(token) => Credentials::new_with_token(key, secret, token.expose()),
-            None => Credentials::new(key, secret),
+        let credentials = match &self.access {
+            Access::Keys(keys) => Some(keys),
+            Access::Role(_, session) => session.as_ref().map(|it| &it.credentials),
         };
-        let credentials = Some(&credentials);
+        let credentials = credentials.map(|it| {
+            let (key, secret) = (it.access_key.expose(), it.secret_key.expose());
+            match &it.session_token {
+                Some(token) => rusty_s3::Credentials::new_with_token(key, secret, token.expose()),
+                None => rusty_s3::Credentials::new(key, secret),
+            }
+        });
+        let (credentials, valid) = (credentials.as_ref(), self.lifetime(signed_at, valid));
         // The signer has another major version of jiff, with the same range.
         let signed_at = SystemTime::from(signed_at).try_into().unwrap_or_default();
         Hidden::new(match method {

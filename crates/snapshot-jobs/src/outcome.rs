@@ -7,6 +7,7 @@ use snapshot_format::{Cause, Failure, Report, read_message};
 
 use crate::CONTAINER;
 use crate::pod::TOOLS_CONTAINER;
+use crate::request::DEADLINE;
 
 /// A pod that admission refuses leaves no trace in the Job's status, so only time tells.
 const TIME_TO_CREATE: SignedDuration = SignedDuration::from_mins(2);
@@ -54,6 +55,8 @@ pub struct JobFacts {
     had_pod: bool,
     ended: Option<Timestamp>,
     timed_out: bool,
+    /// The session of its URLs has shortened its deadline.
+    ends_with_session: bool,
 }
 
 impl JobFacts {
@@ -65,7 +68,9 @@ impl JobFacts {
         });
         let mut counts =
             job.status.iter().flat_map(|it| [it.active, it.succeeded, it.failed, it.terminating]);
+        let deadline = job.spec.as_ref().and_then(|spec| spec.active_deadline_seconds);
         Self {
+            ends_with_session: deadline.is_some_and(|seconds| seconds.unsigned_abs() < DEADLINE.as_secs()),
             name: job.metadata.name.clone().unwrap_or_default(),
             uid: job.metadata.uid.clone().unwrap_or_default(),
             created,
@@ -180,6 +185,10 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
     let pod = own.max_by_key(|pod| (pod.result.as_ref().map(Result::is_ok), pod.started));
     match pod.and_then(|pod| pod.result.clone()) {
         Some(Ok(report)) => return Outcome::Done(report),
+        _ if job.timed_out && job.ends_with_session => {
+            let detail = format!("Job {name} did not finish within the session of its role");
+            return Outcome::Failed(Failure::new(Cause::SessionEnded, detail));
+        }
         _ if job.timed_out => {
             return Outcome::Failed(Failure::new(
                 Cause::Interrupted,

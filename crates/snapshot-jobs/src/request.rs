@@ -17,9 +17,11 @@ use crate::pod::{self, CERTIFICATES, DATA, SCRATCH, TASK, TASK_KEY};
 use crate::{File, LABEL, Placement, Source, Work};
 
 /// Enough to upload and download the largest file at 3 MiB/s.
-const DEADLINE: Duration = Duration::from_hours(1);
+pub(crate) const DEADLINE: Duration = Duration::from_hours(1);
 /// Longer than a Job runs, because clocks differ.
 const URL_LIFETIME: Duration = Duration::from_hours(2);
+/// A Job ends so long before a session does. It must not fail with an error of the store that hides the cause (S-16).
+const BEFORE_SESSION_ENDS: Duration = Duration::from_mins(1);
 /// A Job's name becomes a label of its pod.
 const LONGEST_NAME: usize = 63;
 
@@ -86,9 +88,10 @@ impl Request<'_> {
     pub fn build(&self, work: &Work<'_>) -> Objects {
         let task = BASE64_STANDARD.encode(json!(self.task(work)).to_string());
         let secret = self.object("v1", "Secret", json!({"type": "Opaque", "data": {TASK_KEY: task}}));
+        let urls_last = self.store.lifetime(self.signed_at, URL_LIFETIME);
         let body = json!({"spec": {
             "backoffLimit": 0,
-            "activeDeadlineSeconds": DEADLINE.as_secs(),
+            "activeDeadlineSeconds": DEADLINE.min(urls_last.saturating_sub(BEFORE_SESSION_ENDS)).as_secs(),
             "template": {"metadata": {"labels": secret.metadata.labels}, "spec": pod::spec(self, work)},
         }});
         let mut job = self.object("batch/v1", "Job", body);

@@ -56,6 +56,11 @@ reasons! {
             next: "No Snapshot succeeds until that is corrected, and one that has failed is not tried again.",
             remedy: "Correct the Secret that the message names. Without a schedule, then run `kubectl k0smotron backup`.",
         }
+        ROLE_UNAVAILABLE "RoleUnavailable" {
+            meaning: "The store's Secret names a role, and the manager gets no session for it from the STS.",
+            next: "This Snapshot is not tried again; a schedule creates another one.",
+            remedy: "Remove the cause that the message names. Without a schedule, then run `kubectl k0smotron backup`.",
+        }
         JOB_FAILED "JobFailed" {
             meaning: "The database could not be copied, uploaded or read back.",
             next: "This Snapshot is not tried again; a schedule creates another one.",

@@ -1,10 +1,12 @@
 //! The actions of the Snapshot controller. Secrets are read only here, so that no observation or plan contains them.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use api::Snapshot;
-use api::reasons::snapshot::ready::{JOB_FAILED, SECRET_UNUSABLE};
+use api::backup::S3;
+use api::reasons::snapshot::ready::{JOB_FAILED, ROLE_UNAVAILABLE, SECRET_UNUSABLE};
 use api::snapshot::{FAILED, KEEP, Stored};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -26,6 +28,8 @@ use crate::retention;
 
 /// Messages quote what stores and pods say, and stay in an annotation.
 const LONGEST_FAILURE: usize = 2048;
+/// A Snapshot that waits longer for an STS gives up its slot, so that those of other clusters go on.
+const SLOW_STS: Duration = Duration::from_secs(1);
 
 struct Actor<'a> {
     taker: &'a Taker,
@@ -156,13 +160,13 @@ impl Actor<'_> {
     }
 
     async fn start(&self, stage: Stage) -> anyhow::Result<bool> {
-        let (snapshot, snapshots) = (&self.seen.snapshot, &self.taker.backups.snapshots);
+        let snapshot = &self.seen.snapshot;
         if stage == Stage::DeleteFiles {
             let stored = snapshot.spec.stored.as_ref().context("there is no file")?;
             let backup = self.seen.subject.as_ref().and_then(|subject| subject.backup.as_ref());
             let backup = backup.context("there is no spec.backup")?;
             let path = retention::present_path(backup, stored).context("the file is in another folder")?;
-            let store = snapshots.store(self.namespace, &backup.s3).await?.map_err(unusable)?;
+            let store = self.store(&backup.s3).await?;
             // The manifest goes first, so that none in the bucket names a missing file.
             let paths = [manifest_path(&path), path];
             return self
@@ -173,7 +177,7 @@ impl Actor<'_> {
         let identities = self.identities(&stored).await?;
         let (keys, keyring) = unseal(&identities, &snapshot.name_any(), &stored)
             .map_err(|failure| unusable(failure.to_string()))?;
-        let store = snapshots.store(self.namespace, &stored.s3).await?.map_err(unusable)?;
+        let store = self.store(&stored.s3).await?;
         let store =
             if self.record()?.0.refused_job.is_some() { store.without_conditional_writes() } else { store };
         let (recipient, manifest) = (identities.recipient(), record::manifest(snapshot, &stored)?);
@@ -217,6 +221,10 @@ impl Actor<'_> {
         let etcd_image = pod.and_then(|pod| source::container(pod, "etcd")?.image.as_ref());
         let image = backups.snapshots.image().await?.map_err(|why| Refusal(JOB_FAILED, why))?;
         let is_here = stage != Stage::TakeOnNode;
+        let placement = match self.seen.place(self.taker) {
+            Ok(place) if is_here => backups.snapshots.placement_in(place, self.namespace, pod).await,
+            _ => backups.snapshots.placement(pod),
+        };
         let request = Request {
             name: &stage.job(snapshot),
             namespace: if is_here { self.namespace } else { KUBE_SYSTEM },
@@ -224,7 +232,7 @@ impl Actor<'_> {
             owner: snapshot.controller_owner_ref(&()).filter(|_| is_here),
             image: &image,
             etcd_image: etcd_image.unwrap_or(&backups.options.etcd_image),
-            placement: &backups.snapshots.placement(pod),
+            placement: &placement,
             store,
             signed_at: self.seen.now,
         };
@@ -266,6 +274,19 @@ impl Actor<'_> {
         let sealed = read_value(client, Holder::Secret, self.namespace, &name, key).await?;
         let sealed = sealed.map_err(|what| unusable(format!("{what} was deleted; create a new Snapshot")))?;
         Ok(Stored { sealed_keys: String::from_utf8(sealed)?.into(), ..self.record()?.0.draft.clone() })
+    }
+
+    async fn store(&self, s3: &S3) -> anyhow::Result<Store> {
+        let snapshots = &self.taker.backups.snapshots;
+        let store = snapshots.store(self.namespace, s3).await?.map_err(unusable)?;
+        let mut asked = Box::pin(snapshots.with_session(self.namespace, store));
+        let store = if let Ok(answer) = tokio::time::timeout(SLOW_STS, &mut asked).await {
+            answer
+        } else {
+            self.taker.slots.release(&self.reconcile.key);
+            asked.await
+        };
+        Ok(store.map_err(|why| Refusal(ROLE_UNAVAILABLE, why))?)
     }
 
     async fn identities(&self, stored: &Stored) -> anyhow::Result<Identities> {

@@ -128,3 +128,38 @@ fn a_running_pod_has_until_the_deadline_of_its_job() {
         json!({"conditions": [{"type": "FailureTarget", "status": "True", "reason": "DeadlineExceeded"}]});
     assert_failed(&after(3600, &late, Some(&running)), Cause::Interrupted, "within an hour");
 }
+
+#[test]
+fn s_16_a_job_ends_before_its_session_and_names_it() {
+    use snapshot_format::{Bucket, Session, Store};
+
+    for (ends, seconds, cause) in [
+        ("00:15", 840, Cause::SessionEnded),
+        ("01:00", 3540, Cause::SessionEnded),
+        ("12:00", 3600, Cause::Interrupted),
+    ] {
+        let answer = format!(
+            "<Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>\
+             <SessionToken>c</SessionToken><Expiration>1970-01-01T{ends}:00Z</Expiration></Credentials>"
+        );
+        let secret = |key: &str| (key == "AWS_ROLE_ARN").then_some(b"arn:a".as_slice());
+        let store = Store::new(Bucket { name: "b", endpoint: None, region: None }, secret).unwrap();
+        let request = crate::Request {
+            name: "job",
+            namespace: "team",
+            labels: std::collections::BTreeMap::new(),
+            owner: None,
+            image: "manager",
+            etcd_image: "etcd",
+            placement: &crate::Placement::default(),
+            store: &store.with_session(Session::parse(200, answer.as_bytes()).unwrap()),
+            signed_at: Timestamp::UNIX_EPOCH,
+        };
+        let mut job = json!(request.build(&crate::Work::Delete { paths: &[] }).job);
+        assert_eq!(job["spec"]["activeDeadlineSeconds"], seconds);
+        job["status"] =
+            json!({"conditions": [{"type": "Failed", "status": "True", "reason": "DeadlineExceeded"}]});
+        let job = JobFacts::of(&from_value(job).unwrap());
+        assert_failed(&outcome(&job, [], Timestamp::UNIX_EPOCH), cause, "did not finish");
+    }
+}
