@@ -27,8 +27,19 @@ pub struct BedArgs {
 impl BedArgs {
     /// The manager and k0s. Without root this fails before either is built.
     pub fn programs(&self) -> Result<(PathBuf, K0s)> {
+        let k0s = self.k0s()?;
+        Ok((self.manager()?, k0s))
+    }
+
+    /// k0s alone, which fails without root too.
+    pub fn k0s(&self) -> Result<K0s> {
         testbed::debian::require_root()?;
-        Ok((manager::program(self.manager.as_deref())?, K0s::find(&self.version)?))
+        K0s::find(&self.version)
+    }
+
+    /// The manager alone.
+    pub fn manager(&self) -> Result<PathBuf> {
+        manager::program(self.manager.as_deref())
     }
 
     /// The cluster that `testbed up` has started in the state folder.

@@ -1,35 +1,37 @@
 //! Measures what the pods of a hosted cluster cost on their node: idle, with the official layout of the k0s image and
 //! with the unpacked one, and filled with objects.
 
-mod clusters;
-mod filled;
+pub mod clusters;
+pub mod filled;
 mod idle;
-mod objects;
-mod pod;
+pub mod objects;
+pub mod pod;
 mod report;
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use clap::builder::RangedU64ValueParser;
 use e2e::images;
 
 use crate::bed_args::BedArgs;
+use crate::kamaji::{self, Phase, Plan};
 use crate::ready::bed::Bed;
 use crate::scale::Storage;
 use clusters::{Image, Shape};
 
 /// CPU is averaged over the end of the time to settle. It is the longest period of the probes.
-const WINDOW: Duration = Duration::from_secs(20);
+pub const WINDOW: Duration = Duration::from_secs(20);
 
 /// Options of `bench density`.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Numbers of idle clusters at which to measure, in ascending order
-    #[arg(long, value_delimiter = ',', default_value = "1,10", value_parser = count(100))]
+    /// Numbers of idle clusters at which to measure, in ascending order. With --kamaji one number, by default 10
+    #[arg(long, value_delimiter = ',', default_value = "1,10", default_value_if("kamaji", "true", "10"),
+        value_parser = count(100))]
     clusters: Vec<usize>,
     /// Storage of the idle clusters. With etcd, its pod is included
-    #[arg(long, value_enum, default_value = "kine")]
+    #[arg(long, value_enum, default_value = "kine", default_value_if("kamaji", "true", "etcd"))]
     storage: Storage,
     /// Number of clusters that start at the same time
     #[arg(long, default_value_t = 2, value_parser = count(100))]
@@ -38,12 +40,29 @@ pub struct Args {
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(WINDOW.as_secs()..))]
     settle: u64,
     /// Also measure the unpacked image with this GOGC; can be repeated
-    #[arg(long)]
+    #[arg(long, conflicts_with = "kamaji")]
     gogc: Vec<u16>,
     /// Instead, fill one cluster with etcd up to these numbers of Nodes, each with its Pods and other objects
     #[arg(long, value_name = "NODES", value_delimiter = ',', num_args = 0..=1, default_missing_values = ["10", "50", "250"],
-        value_parser = count(objects::MOST_NODES), conflicts_with_all = ["clusters", "storage", "at_once", "gogc"])]
+        value_parser = count(objects::MOST_NODES), conflicts_with_all = ["clusters", "storage", "at_once", "gogc", "kamaji"])]
     fill: Vec<usize>,
+    #[command(flatten)]
+    comparison: kamaji::Options,
+    /// What to compare with Kamaji
+    #[arg(
+        long,
+        value_enum,
+        value_delimiter = ',',
+        default_value = "idle,load,equal-idle",
+        requires = "kamaji"
+    )]
+    phases: Vec<Phase>,
+    /// Number of Nodes in the phase load
+    #[arg(long, default_value_t = 250, value_parser = count(objects::MOST_NODES), requires = "kamaji")]
+    nodes: usize,
+    /// Seconds for which the phase load measures requests
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(5..=3600), requires = "kamaji")]
+    load_seconds: u64,
     #[command(flatten)]
     bed: BedArgs,
 }
@@ -60,11 +79,20 @@ pub async fn run(args: Args) -> Result<()> {
             "{option} is {numbers:?}; each number must exceed the one before"
         );
     }
+    let settle = Duration::from_secs(args.settle);
+    if args.comparison.kamaji {
+        let Args { phases, storage, at_once, nodes, .. } = args;
+        let [clusters] = args.clusters[..] else {
+            bail!("--clusters is {:?}; give --kamaji one number", args.clusters)
+        };
+        let load = Duration::from_secs(args.load_seconds);
+        let plan = Plan { phases, storage, clusters, at_once, settle, nodes, load };
+        return Box::pin(kamaji::compare(&args.bed, &args.comparison, &plan)).await;
+    }
     let (_, k0s) = args.bed.programs()?;
     ensure!(k0s.genuine(), "the stand-in does not cost what k0s costs; set K0S_BINARY to a release of k0s");
     let unpacked = args.fill.is_empty().then(|| images::k0s_unpacked(&k0s)).transpose()?;
     let bed = Bed::up(&args.bed).await?;
-    let settle = Duration::from_secs(args.settle);
     let tables = match unpacked {
         None => report::filled(&filled::run(&bed, &args.fill, settle).await?),
         Some(archive) => {

@@ -11,8 +11,10 @@ mod environment;
 mod http_get;
 mod isolate;
 mod jump_host;
+mod kamaji;
 mod machines;
 mod manager;
+mod oversized;
 mod peer;
 mod ready;
 mod recovery;
@@ -58,6 +60,8 @@ enum Command {
     Topology(topology::Args),
     /// Measures how much objects are delayed by others whose workload cluster, etcd or host does not answer
     Unresponsive(unresponsive::Args),
+    /// Measures how soon inputs beyond the limits are answered, and how much they delay another namespace
+    Oversized(oversized::Args),
     /// Measures the conversion between v1beta1 and v1beta2, alone and behind an API server
     Convert(convert::Args),
     /// Compares a Snapshot with the same steps by hand, and measures its memory and a restore
@@ -85,6 +89,7 @@ async fn main() -> Result<()> {
         Command::JumpHost(args) => Box::pin(jump_host::run(args)).await,
         Command::Takeover(args) => Box::pin(takeover::run(args)).await,
         Command::Topology(args) => Box::pin(topology::run(args)).await,
+        Command::Oversized(args) => Box::pin(oversized::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,
     }
 }

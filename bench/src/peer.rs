@@ -1,7 +1,7 @@
 //! The two implementations that `--peer` compares, and the table of their figures. The Go manager is a black box: this
 //! knows only its binary and its manifest.
 
-mod certificates;
+pub mod certificates;
 pub mod exec;
 
 use std::collections::BTreeSet;
@@ -48,12 +48,7 @@ impl Implementation {
 
     /// The one that the environment names.
     pub fn go() -> Result<Self> {
-        let path = |name: &str| {
-            let path = std::env::var_os(name).map(PathBuf::from).filter(|it| it.is_absolute() && it.exists());
-            path.with_context(|| {
-                format!("--peer: set {name} to an absolute path that exists; see bench/README.md")
-            })
-        };
+        let path = |name| path_in("--peer", name);
         let (program, release) = (path("K0SMOTRON_GO_MANAGER")?, path("K0SMOTRON_GO_RELEASE")?);
         let mut objects = testbed::yaml::read(&release.join(MANIFEST))
             .with_context(|| format!("--peer: K0SMOTRON_GO_RELEASE needs the {MANIFEST} of that release"))?;
@@ -66,6 +61,14 @@ impl Implementation {
         let container = self.objects.iter().find_map(|it| it.pointer("/spec/template/spec/containers/0"));
         container.with_context(|| format!("the manifest of the {} manager has no Deployment", self.name))
     }
+}
+
+/// The path in an environment variable that this option needs.
+pub fn path_in(option: &str, variable: &str) -> Result<PathBuf> {
+    let path = std::env::var_os(variable).map(PathBuf::from).filter(|it| it.is_absolute() && it.exists());
+    path.with_context(|| {
+        format!("{option}: set {variable} to an absolute path that exists; see bench/README.md")
+    })
 }
 
 /// The images for a test bed with our manager, and for one with Go's. Some are built in `folder`, because the cache keeps one

@@ -6,12 +6,13 @@ pub mod by_hand;
 mod hosted;
 pub mod moments;
 mod peer;
-mod probe;
+pub mod probe;
 mod report;
 
 use anyhow::{Result, ensure};
 
 use crate::bed_args::BedArgs;
+use crate::kamaji::{self, Plan};
 use crate::scale::Storage;
 
 /// Options of `bench ready`.
@@ -21,11 +22,13 @@ pub struct Args {
     #[arg(long)]
     runs: Option<usize>,
     /// Compare with the Go manager in $K0SMOTRON_GO_MANAGER, not with pods applied by hand
-    #[arg(long)]
+    #[arg(long, conflicts_with = "kamaji")]
     peer: bool,
     /// Storage of the control planes
-    #[arg(long, value_enum, default_value = "kine")]
+    #[arg(long, value_enum, default_value = "kine", default_value_if("kamaji", "true", "etcd"))]
     storage: Storage,
+    #[command(flatten)]
+    comparison: kamaji::Options,
     #[command(flatten)]
     bed: BedArgs,
 }
@@ -39,6 +42,10 @@ impl Args {
 /// Runs the benchmark and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
     ensure!(args.runs() > 0, "--runs must be at least 1");
+    if args.comparison.kamaji {
+        let plan = Plan::starts(args.runs(), args.storage);
+        return Box::pin(kamaji::compare(&args.bed, &args.comparison, &plan)).await;
+    }
     if args.peer {
         return Box::pin(peer::compare(&args)).await;
     }

@@ -19,6 +19,8 @@ pub struct Usage {
     pub own: f64,
     /// The peak of the resident memory, MiB.
     pub peak: f64,
+    /// The [`uptime`] at its start.
+    pub started: f64,
 }
 
 impl Usage {
@@ -45,8 +47,25 @@ impl Usage {
             rss: mebibytes("VmRSS:")?,
             own: mebibytes("RssAnon:")?,
             peak: mebibytes("VmHWM:")?,
+            started: ticks(19)? / TICKS,
         })
     }
+}
+
+/// Seconds since this computer has booted.
+pub fn uptime() -> Result<f64> {
+    let text = fs::read_to_string("/proc/uptime")?;
+    text.split(' ').next().unwrap_or_default().parse().context("cannot parse /proc/uptime")
+}
+
+/// The CPU seconds of all processes and of the kernel since then.
+pub fn of_this_computer() -> Result<f64> {
+    let text = fs::read_to_string("/proc/stat")?;
+    let ticks: Vec<f64> = text.split_whitespace().skip(1).map_while(|it| it.parse().ok()).collect();
+    let [user, nice, system, _idle, _waiting, interrupts, soft_interrupts, ..] = ticks[..] else {
+        anyhow::bail!("cannot parse /proc/stat");
+    };
+    Ok((user + nice + system + interrupts + soft_interrupts) / TICKS)
 }
 
 #[cfg(test)]
@@ -63,6 +82,7 @@ mod tests {
             (usage.cpu - 3.0).abs() < 1e-9
                 && (usage.rss - 2.0).abs() < 1e-9
                 && (usage.peak - 4.0).abs() < 1e-9
+                && (usage.started - 0.99).abs() < 1e-9
         );
     }
 }

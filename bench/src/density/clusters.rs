@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use e2e::images::K0S_UNPACKED;
 use futures::future::try_join_all;
-use serde_json::json;
+use serde_json::{Value, json};
 use testbed::control_plane::apply;
 
 use crate::ready::bed::{Bed, NAMESPACE};
@@ -15,8 +15,6 @@ use crate::scale::Storage;
 
 /// Many times as long as a start takes beside other clusters.
 const TIMEOUT: Duration = Duration::from_mins(10);
-/// The default of Go, which users get. Images of the test bed have a higher value, to spend memory instead of CPU.
-const GOGC: u16 = 100;
 
 /// The layout of the k0s image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +30,7 @@ pub enum Image {
 pub struct Shape {
     pub image: Image,
     pub storage: Storage,
-    /// `None` for the default.
+    /// `None` for what users get.
     pub gogc: Option<u16>,
 }
 
@@ -50,22 +48,31 @@ impl Shape {
         [format!("kmc-{name}-0")].into_iter().chain(etcd).collect()
     }
 
-    /// Creates a cluster, and returns the seconds until it is Available.
-    pub async fn start(self, bed: &Bed, name: &str) -> Result<f64> {
-        let gogc = json!({"name": "GOGC", "value": self.gogc.unwrap_or(GOGC).to_string()});
+    /// The object of a cluster with this version of k0s and this `spec.service`.
+    pub fn cluster(self, name: &str, version: &str, service: &Value) -> Value {
+        // The k0s images of the test bed set GOGC to spend memory instead of CPU. An empty value undoes that.
+        let gogc = json!({"name": "GOGC", "value": self.gogc.map(|it| it.to_string()).unwrap_or_default()});
+        let template = |container| json!({"spec": {"containers": [{"name": container, "env": [gogc]}]}});
         let mut spec = json!({
-            "version": bed.version,
-            "storage": {"type": self.storage.name()},
-            "service": {"type": "NodePort", "portAllocation": "Auto"},
-            "podTemplate": {"spec": {"containers": [{"name": "controller", "env": [gogc]}]}},
+            "version": version, "storage": {"type": self.storage.name()}, "service": service,
+            "podTemplate": template("controller"),
         });
+        if self.storage == Storage::Etcd {
+            spec["storage"]["etcd"]["podTemplate"] = template("etcd");
+        }
+        let mut metadata = json!({"name": name, "namespace": NAMESPACE});
         if self.image == Image::Unpacked {
             spec["image"] = json!(K0S_UNPACKED);
+            // The manager adds it when its flag gives a new cluster this image.
+            metadata["annotations"] = json!({"k0smotron.io/tuned": "true"});
         }
-        let cluster = json!({
-            "apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster",
-            "metadata": {"name": name, "namespace": NAMESPACE}, "spec": spec,
-        });
+        json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": spec})
+    }
+
+    /// Creates a cluster, and returns the seconds until it is Available.
+    pub async fn start(self, bed: &Bed, name: &str) -> Result<f64> {
+        let cluster =
+            self.cluster(name, &bed.version, &json!({"type": "NodePort", "portAllocation": "Auto"}));
         let start = Instant::now();
         apply(&bed.admin, &[cluster]).await?;
         let available = tokio::time::timeout(TIMEOUT, moments::available(&bed.admin, name, start)).await;

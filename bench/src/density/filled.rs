@@ -1,6 +1,7 @@
 //! Fills one cluster with objects in steps, and measures its pods at each step. The benchmark acts as the kubelets.
 
 use std::convert::Infallible;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -58,12 +59,7 @@ pub async fn run(bed: &Bed, steps: &[usize], settle: Duration) -> Result<Vec<Fil
     let (mut kubelets, mut all) = (JoinSet::new(), Vec::<Filled>::new());
     for &nodes in steps {
         let known = all.last().map_or(0, |it| it.nodes);
-        let added = stream::iter(known..nodes).map(|node| add(&client, node)).buffer_unordered(WRITERS);
-        let work = added.try_for_each(|node| {
-            kubelets.spawn(kubelet(client.clone(), node));
-            std::future::ready(Ok(()))
-        });
-        let (seconds, filling) = observe(&running, work).await?;
+        let (seconds, filling) = observe(&running, fill(&client, known..nodes, &mut kubelets)).await?;
         let samples = pod::settled(bed, &names, settle).await?;
         ensure_all_are_ready(&client, nodes).await?;
         let pods = Api::<Pod>::all(client.clone()).list_metadata(&ListParams::default()).await?.items.len();
@@ -71,6 +67,15 @@ pub async fn run(bed: &Bed, steps: &[usize], settle: Duration) -> Result<Vec<Fil
         all.push(Filled { nodes, pods, seconds, usage: filling.into_iter().zip(samples).collect() });
     }
     Ok(all)
+}
+
+/// Creates these Nodes with their objects. They are Ready for as long as `kubelets` exists.
+pub async fn fill(client: &Client, nodes: Range<usize>, kubelets: &mut JoinSet<Infallible>) -> Result<()> {
+    let mut added = stream::iter(nodes).map(|node| add(client, node)).buffer_unordered(WRITERS);
+    while let Some(node) = added.try_next().await? {
+        kubelets.spawn(kubelet(client.clone(), node));
+    }
+    Ok(())
 }
 
 /// A client with the kubeconfig of the cluster, once that accepts Pods.
@@ -153,12 +158,9 @@ async fn kubelet(client: Client, node: usize) -> Infallible {
 }
 
 /// Otherwise the figures would be those of a cluster in an outage.
-async fn ensure_all_are_ready(client: &Client, count: usize) -> Result<()> {
+pub async fn ensure_all_are_ready(client: &Client, count: usize) -> Result<()> {
     let nodes = Api::<Node>::all(client.clone()).list(&ListParams::default()).await?;
     let ready = nodes.iter().filter(|node| e2e::demo::condition(&json!(node), "Ready")).count();
-    ensure!(
-        ready == count,
-        "only {ready} of {count} Nodes are Ready; use idle cores, or fewer Nodes in --fill"
-    );
+    ensure!(ready == count, "only {ready} of {count} Nodes are Ready; use idle cores, or fewer Nodes");
     Ok(())
 }

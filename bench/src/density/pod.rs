@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
+use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
-use kube::{Api, ResourceExt as _};
+use kube::{Api, Client, ResourceExt as _};
 
 use super::WINDOW;
 use crate::ready::bed::{Bed, NAMESPACE};
@@ -15,8 +16,9 @@ const KIB: f64 = 1024.0;
 const MIB: f64 = KIB * KIB;
 
 /// What a process uses, in MiB. A page that n processes share counts as an n-th for each (PSS).
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Process {
+    pub pid: i32,
     pub name: String,
     /// Heap and stacks.
     pub anonymous: f64,
@@ -31,14 +33,14 @@ impl Process {
         self.anonymous + self.files
     }
 
-    fn parse(command_line: &str, memory: &str, io: &str) -> Option<Self> {
+    fn parse(pid: i32, command_line: &str, memory: &str, io: &str) -> Option<Self> {
         let mut words = command_line.split('\0');
         let name = match words.next()?.rsplit('/').next()? {
             "k0s" => format!("k0s {}", words.next()?),
             other => other.to_owned(),
         };
         let (all, anonymous) = (field(memory, "Pss:")? / KIB, field(memory, "Pss_Anon:")? / KIB);
-        Some(Self { name, anonymous, files: all - anonymous, written: field(io, "write_bytes:")? / MIB })
+        Some(Self { pid, name, anonymous, files: all - anonymous, written: field(io, "write_bytes:")? / MIB })
     }
 }
 
@@ -64,23 +66,35 @@ impl Sample {
 /// Waits for `settle`, and then measures these pods.
 pub async fn settled(bed: &Bed, names: &[String], settle: Duration) -> Result<Vec<Sample>> {
     tokio::time::sleep(settle.saturating_sub(WINDOW)).await;
-    let mut pods = Vec::new();
-    for name in names {
-        let pod = Running::find(bed, name).await?;
-        pods.push((pod.cpu()?, Instant::now(), pod));
+    sample(&bed.admin, &try_join_all(names.iter().map(|name| get(bed, name))).await?).await
+}
+
+/// Measures these pods for the time of [`WINDOW`].
+pub async fn sample(admin: &Client, pods: &[Pod]) -> Result<Vec<Sample>> {
+    let mut all = Vec::new();
+    for pod in pods {
+        let running = Running::of(pod)?;
+        all.push((running.cpu()?, Instant::now(), running));
     }
     tokio::time::sleep(WINDOW).await;
     let mut samples = Vec::new();
-    for (name, (before, since, pod)) in names.iter().zip(pods) {
-        let statuses = get(bed, name).await?.status.and_then(|it| it.container_statuses);
-        samples.push(Sample {
-            cpu: (pod.cpu()? - before) / since.elapsed().as_secs_f64(),
-            processes: pod.processes()?,
-            working_set: pod.working_set()?,
-            restarts: statuses.iter().flatten().map(|it| it.restart_count).sum(),
-        });
+    for (pod, (before, since, running)) in pods.iter().zip(all) {
+        let cpu = (running.cpu()? - before) / since.elapsed().as_secs_f64();
+        samples.push(finish(admin, pod, &running, cpu).await?);
     }
     Ok(samples)
+}
+
+/// Adds the present memory and restarts of a pod to the cores that it has used.
+pub async fn finish(admin: &Client, pod: &Pod, running: &Running, cpu: f64) -> Result<Sample> {
+    let pods = Api::<Pod>::namespaced(admin.clone(), &pod.namespace().unwrap_or_default());
+    let statuses = pods.get(&pod.name_any()).await?.status.and_then(|it| it.container_statuses);
+    Ok(Sample {
+        cpu,
+        processes: running.processes()?,
+        working_set: running.working_set()?,
+        restarts: statuses.iter().flatten().map(|it| it.restart_count).sum(),
+    })
 }
 
 async fn get(bed: &Bed, name: &str) -> Result<Pod> {
@@ -97,7 +111,11 @@ pub struct Running {
 
 impl Running {
     pub async fn find(bed: &Bed, name: &str) -> Result<Self> {
-        let group = format!("/pod{}", get(bed, name).await?.uid().unwrap_or_default());
+        Self::of(&get(bed, name).await?)
+    }
+
+    pub fn of(pod: &Pod) -> Result<Self> {
+        let (name, group) = (pod.name_any(), format!("/pod{}", pod.uid().unwrap_or_default()));
         let (_, memberships) = members(&group)?.next().with_context(|| format!("{name} has no process"))?;
         let cgroup = |controller| {
             Cgroup::parse(&memberships, controller, &group)
@@ -123,12 +141,13 @@ impl Running {
         Ok((read(dir, usage, "")? - read(dir, "memory.stat", inactive)?) / MIB)
     }
 
-    fn processes(&self) -> Result<Vec<Process>> {
+    pub fn processes(&self) -> Result<Vec<Process>> {
         let mut all = Vec::new();
         for (dir, _) in members(&self.group)? {
+            let Some(pid) = dir.file_name().and_then(|it| it.to_str()?.parse().ok()) else { continue };
             let files = ["cmdline", "smaps_rollup", "io"].map(|file| fs::read_to_string(dir.join(file)));
             let process = match &files {
-                [Ok(command_line), Ok(memory), Ok(io)] => Process::parse(command_line, memory, io),
+                [Ok(command_line), Ok(memory), Ok(io)] => Process::parse(pid, command_line, memory, io),
                 _ => None,
             };
             // A probe can end at any moment. To miss any other process would flatter the figures.
@@ -192,9 +211,9 @@ mod tests {
     fn what_is_not_anonymous_counts_as_files_and_cancelled_writes_are_not_mistaken_for_writes() {
         let memory = "Rss:  9000 kB\nPss:  4096 kB\nPss_Dirty:  7 kB\nPss_Anon:  1024 kB\n";
         let io = "wchar: 5\ncancelled_write_bytes: 9\nwrite_bytes: 2097152\n";
-        let expected = Process { name: "k0s api".into(), anonymous: 1.0, files: 3.0, written: 2.0 };
-        assert_eq!(Process::parse("/usr/local/bin/k0s\0api\0", memory, io), Some(expected));
-        assert_eq!(Process::parse("kine\0", "Pss: 4096 kB\n", io), None);
+        let expected = Process { pid: 7, name: "k0s api".into(), anonymous: 1.0, files: 3.0, written: 2.0 };
+        assert_eq!(Process::parse(7, "/usr/local/bin/k0s\0api\0", memory, io), Some(expected));
+        assert_eq!(Process::parse(7, "kine\0", "Pss: 4096 kB\n", io), None);
     }
 
     #[test]

@@ -81,7 +81,7 @@ mod tests {
     use crate::scale::Storage;
 
     fn measured(image: Image, clusters: usize, files: f64, written: f64) -> Idle {
-        let processes = vec![Process { name: "kine".into(), anonymous: 100.0, files, written }];
+        let processes = vec![Process { pid: 1, name: "kine".into(), anonymous: 100.0, files, written }];
         let pods = vec![Sample { processes, ..Sample::default() }; clusters];
         Idle {
             shape: Shape { image, storage: Storage::Kine, gogc: None },

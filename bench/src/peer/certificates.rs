@@ -1,4 +1,4 @@
-//! Does for the Go manager's webhooks what cert-manager would.
+//! Does for the webhooks of the Go manager and of Kamaji what cert-manager would.
 
 use anyhow::{Context as _, Result};
 use base64::Engine as _;
@@ -37,7 +37,7 @@ pub fn issue(objects: &mut Vec<Value>) -> Result<Pair> {
     let secret = json!({
         "apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/tls",
         "metadata": {"name": wanted["spec"]["secretName"], "namespace": wanted["metadata"]["namespace"]},
-        "stringData": {"tls.crt": pair.certificate, "tls.key": pair.key},
+        "stringData": {"tls.crt": pair.certificate, "tls.key": pair.key, "ca.crt": ca.certificate()},
     });
     objects.insert(deployment, secret);
     Ok(pair)

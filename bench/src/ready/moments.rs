@@ -127,14 +127,16 @@ where
     }
 }
 
-fn is_running(pod: &Pod) -> bool {
+/// Whether one of its containers runs.
+pub fn is_running(pod: &Pod) -> bool {
     let containers = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     containers
         .into_iter()
         .any(|container| container.state.as_ref().is_some_and(|state| state.running.is_some()))
 }
 
-fn is_ready(pod: &Pod) -> bool {
+/// Whether it has the condition Ready.
+pub fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }

@@ -186,6 +186,21 @@ impl Cluster {
         Ok(listed.lines().map(str::to_owned).collect())
     }
 
+    /// Removes from this computer's node the images whose names contain this text, with their other names.
+    pub fn remove_images(&self, part: &str) -> Result<()> {
+        let listed = node::ctr(&self.dir(), &["images", "ls"])?;
+        let images = listed.lines().filter_map(|line| {
+            let mut words = line.split_whitespace();
+            Some((words.next()?, words.nth(1)?))
+        });
+        let images: Vec<_> = images.collect();
+        let is_meant = |digest: &str| images.iter().any(|it| it.1 == digest && it.0.contains(part));
+        for (name, _) in images.iter().filter(|(_, digest)| is_meant(digest)) {
+            node::ctr(&self.dir(), &["images", "rm", name])?;
+        }
+        Ok(())
+    }
+
     /// Adds another name to an image of the node.
     pub fn tag(&self, image: &str, name: &str) -> Result<()> {
         node::ctr(&self.dir(), &["images", "tag", "--force", image, name])?;
