@@ -13,6 +13,8 @@ rules:
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [batch], resources: [cronjobs], verbs: [get, delete]}
+  # For spec.podSecurity: the IDs that OpenShift assigns. A RoleBinding allows this for its own namespace.
+  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
   # For backups and restores.
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch, create, patch, delete]}

@@ -227,6 +227,13 @@ spec:
         type: object
         properties:
           keyGeneration: {type: integer, minimum: 1, maximum: 2147483647, default: 1}
+  - name: podSecurity
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: The Pod Security level that the control plane pods pass, as in `spec.podSecurity` of the control plane.
+        type: string
+        enum: [Baseline, Restricted]
   patches:
   - name: k0sConfig
     enabledIf: "{{ if .k0sConfig }}true{{ end }}"
@@ -407,6 +414,19 @@ spec:
         path: /spec/template/spec/secretsEncryption
         valueFrom:
           variable: secretsEncryption
+  - name: podSecurity
+    enabledIf: "{{ if .podSecurity }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/podSecurity
+        valueFrom:
+          variable: podSecurity
   # The requests of docs/sizing.md. Those in the variables `resources` and `storage` win.
   - name: size
     enabledIf: '{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}'

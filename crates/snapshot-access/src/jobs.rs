@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use api::hosted::PodUser;
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{Pod, PodSpec, Secret};
+use k8s_openapi::api::core::v1::{Namespace, Pod, PodSpec, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{ApiResource, ListParams};
 use kube::{Api, Client, ResourceExt as _};
@@ -95,6 +96,26 @@ impl Snapshots {
     /// Where a Job runs, given the pod of a hosted database.
     pub fn placement(&self, database: Option<&PodSpec>) -> Placement {
         database.map(Placement::like).unwrap_or_default().with_pull_secrets(self.context.job_pull_secrets())
+    }
+
+    /// The same in a namespace of this cluster. A Job that outlives its database still needs a user that OpenShift admits
+    /// there (H-132).
+    pub async fn placement_in(
+        &self,
+        place: &Context,
+        namespace: &str,
+        database: Option<&PodSpec>,
+    ) -> Placement {
+        let placement = self.placement(database);
+        if database.is_some() {
+            return placement;
+        }
+        // Roles of earlier releases and of hosting clusters need not allow this.
+        let found = Api::<Namespace>::all(place.client().clone()).get_metadata(namespace).await;
+        match found.ok().and_then(|namespace| PodUser::assigned_by(namespace.annotations())) {
+            Some(PodUser { user, group }) => placement.with_user(user, group),
+            None => placement,
+        }
     }
 
     /// The image of Jobs, or why it is not known. By default it is that of the manager's own pod, because the tools

@@ -54,6 +54,13 @@ impl Placement {
         Self { spec: without_nulls(spec), limits: json!(limits), room }
     }
 
+    /// As this user and group, for a Job that has no database to take them from.
+    #[must_use]
+    pub fn with_user(mut self, user: i32, group: i32) -> Self {
+        self.spec["securityContext"] = json!({"runAsUser": user, "fsGroup": group});
+        self
+    }
+
     /// With these pull secrets too.
     #[must_use]
     pub fn with_pull_secrets(mut self, names: &[String]) -> Self {

@@ -5,8 +5,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Gateway, Ingress, Monitoring, Mount, NetworkPolicy, Patch, Persistence, PodDisruptionBudget, PodTemplate,
-    Rollout, ServiceSpec, Storage,
+    Gateway, Ingress, Monitoring, Mount, NetworkPolicy, Patch, Persistence, PodDisruptionBudget, PodSecurity,
+    PodTemplate, Rollout, ServiceSpec, Storage,
 };
 use crate::backup::{Backup, Restore};
 use crate::security::{Audit, SecretsEncryption};
@@ -99,6 +99,11 @@ pub struct HostedControlPlaneSpec {
     /// selector, security context, pull secrets, sidecars.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
+    /// The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+    /// that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+    /// and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pod_security: Option<PodSecurity>,
     /// PodDisruptionBudgets for control plane and etcd pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<PodDisruptionBudget>,

@@ -618,7 +618,7 @@ reasons! {
             meaning: "Pod Security, a quota or a policy refuses a pod of the control plane or of etcd.",
             next: "The StatefulSet tries again, at growing intervals. A restart that is due waits.",
             remedy: "Remove the cause that the message names. The pods need the Pod Security level baseline; \
-                     for a quota, set spec.resources and spec.storage.etcd.resources.",
+                     for restricted, set spec.podSecurity; for a quota, set spec.resources and spec.storage.etcd.resources.",
         }
         EXPANSION_NOT_ALLOWED "ExpansionNotAllowed" {
             meaning: "The spec asks for larger volumes, or the database needs them within maxSize, but their \

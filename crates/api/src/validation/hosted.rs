@@ -69,6 +69,7 @@ impl Validate for HostedControlPlaneSpec {
         config(self, &mut errors);
         errors.extend(patches::errors(self));
         errors.extend(storage::errors(self));
+        errors.extend(super::pod_security::errors(self));
         errors.extend(super::backup::errors(self.backup.as_ref(), self.restore.as_ref()));
         errors.extend(Secured::from(self).errors());
         errors.extend(self.hosting_kubeconfig().into_iter().flat_map(KubeconfigRef::errors));

@@ -11,6 +11,7 @@ mod ignition;
 pub(crate) mod k0s_config;
 pub(crate) mod node_address;
 pub(crate) mod patches;
+mod pod_security;
 mod pooled_remote_machine;
 mod provision_job;
 mod remote_machine;

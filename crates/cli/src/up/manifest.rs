@@ -50,6 +50,9 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
     if options.expose == "NodePort" {
         spec["service"]["portAllocation"] = json!("Auto");
     }
+    if options.restricted {
+        spec["podSecurity"] = json!("Restricted");
+    }
     if options.workers > 0 {
         ensure!(
             name.len() <= workers::LONGEST_NAME,
@@ -77,7 +80,8 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
     let manifest =
         json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": spec});
     let errors = serde_json::from_value::<HostedCluster>(manifest.clone())?.errors();
-    ensure!(errors.is_empty(), "{}", ValidationError::join(&errors).replace("spec.", "--"));
+    let message = ValidationError::join(&errors).replace("spec.podSecurity", "--restricted");
+    ensure!(errors.is_empty(), "{}", message.replace("spec.", "--"));
     Ok(manifest)
 }
 
@@ -113,6 +117,12 @@ mod tests {
     }
 
     #[test]
+    fn only_the_flag_restricts_the_pods() {
+        assert_eq!(manifest("--restricted").unwrap()["spec"]["podSecurity"], "Restricted");
+        assert_eq!(manifest("a").unwrap()["spec"].get("podSecurity"), None);
+    }
+
+    #[test]
     fn coredns_is_patched_only_where_k0s_knows_patches() {
         for (version, patched) in [("", true), ("--version 1.36.1", true), ("--version v1.35.7+k0s.0", false)]
         {
@@ -134,6 +144,7 @@ mod tests {
             ("--load app.tar", "--workers 1"),
             ("--ttl 2d", "48h"),
             ("--version latest", "--version"),
+            ("--restricted --version v1.35.7+k0s.0", "--restricted"),
         ] {
             let error = manifest(arguments).unwrap_err().to_string();
             assert!(error.contains(remedy), "{error}");

@@ -57,6 +57,10 @@ pub struct Options {
     /// The image of k0s, without a tag
     #[arg(long, env = "K0SMOTRON_K0S_IMAGE")]
     image: Option<String>,
+    /// Run the control plane without root, for a namespace that enforces the Pod Security level restricted. This needs k0s
+    /// 1.36 or later, and the image with shared binaries
+    #[arg(long)]
+    restricted: bool,
     /// The type of the Service of the API
     #[arg(long, default_value = "ClusterIP", value_parser = ["ClusterIP", "NodePort", "LoadBalancer"])]
     expose: String,

@@ -12,6 +12,7 @@ mod from_go;
 mod health;
 mod members;
 mod placement;
+mod pod_security;
 mod quorum;
 mod records;
 mod recovery;
@@ -38,6 +39,7 @@ use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
+use super::model::placement::Placement;
 use super::model::quorum::pod_stem;
 use super::objects::inventory;
 use super::rules::address::exposure;
@@ -125,7 +127,8 @@ impl Reader<'_> {
     async fn read_what_runs(&self, seen: &mut Observed) -> anyhow::Result<()> {
         self.read_unwatched_claim(seen).await?;
         seen.missing_pods = self.try_missing_pods(seen).await;
-        seen.placement = self.read_placement(seen).await;
+        let Placement { user, image_check, .. } = std::mem::take(&mut seen.placement);
+        seen.placement = Placement { user, image_check, ..self.read_placement(seen).await };
         self.read_members(seen).await?;
         self.read_survivors(seen).await?;
         self.read_databases(seen).await?;
@@ -134,6 +137,7 @@ impl Reader<'_> {
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
         self.read_health(seen);
+        seen.placement.image_check.is_refused = self.refuses_image_check(seen).await;
         self.keep_address_of_held_back_pods(seen).await?;
         self.try_routes(seen).await?;
         self.find_forbidden_hosts(seen);
@@ -176,6 +180,8 @@ impl Reader<'_> {
         (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
         let of_recovery = pod_stem(&names);
         seen.recovery.quorum.pods = seen.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
+        let of_check = names.image_check();
+        seen.placement.image_check.pods = seen.pods.extract_if(.., |pod| pod.stem() == of_check).collect();
         seen.pods.retain(|pod| pod.stem() == control_plane);
         let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
         seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));

@@ -70,6 +70,9 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
 /// Only the successors have these properties. Without a default, they change nothing for a Cluster that does not set them.
 fn without_safeguards(successor: &str) -> Vec<Value> {
     let mut objects = objects(successor);
+    if successor.starts_with("k0smotron-") {
+        remove_optional(&mut objects[0], successor, "podSecurity");
+    }
     for variable in objects[0]["spec"]["variables"].as_array_mut().unwrap() {
         let (parent, name) = match text(&variable["name"]) {
             "backup" => ("", "before"),
@@ -100,16 +103,22 @@ fn as_published(class: &str) -> Vec<Value> {
             r#"{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}"#;
         assert_eq!(size["enabledIf"], if_annotated, "{class}");
     }
+    names.extend((class == "k0smotron-docker").then_some("podSecurity"));
     for name in names {
-        let [variable, patch] = ["variables", "patches"].map(|list| {
-            let list = objects[0]["spec"][list].as_array_mut().unwrap();
-            list.remove(list.iter().position(|it| it["name"] == name).unwrap())
-        });
-        assert_eq!(variable["required"], false, "{class}: {name}");
-        assert!(variable["schema"]["openAPIV3Schema"]["default"].is_null(), "{class}: {name}");
-        assert_eq!(patch["enabledIf"], ["{{ if .", name, " }}true{{ end }}"].concat(), "{class}");
+        remove_optional(&mut objects[0], class, name);
     }
     objects
+}
+
+/// Removes a variable and its patch, which must do nothing unless a Cluster sets the variable.
+fn remove_optional(object: &mut Value, class: &str, name: &str) {
+    let [variable, patch] = ["variables", "patches"].map(|list| {
+        let list = object["spec"][list].as_array_mut().unwrap();
+        list.remove(list.iter().position(|it| it["name"] == name).unwrap())
+    });
+    assert_eq!(variable["required"], false, "{class}: {name}");
+    assert!(variable["schema"]["openAPIV3Schema"]["default"].is_null(), "{class}: {name}");
+    assert_eq!(patch["enabledIf"], ["{{ if .", name, " }}true{{ end }}"].concat(), "{class}");
 }
 
 #[test]

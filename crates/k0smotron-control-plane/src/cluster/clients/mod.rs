@@ -9,7 +9,7 @@ pub mod lookups;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
-use api::hosted::DynamicConfigStatus;
+use api::hosted::{DynamicConfigStatus, PodUser};
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
 use jiff::Timestamp;
@@ -54,6 +54,8 @@ pub(super) struct Memory {
     pub missing_pods: Option<MissingPods>,
     /// What it answered about the successors of pods that are due for a restart.
     pub refused_successors: Vec<RefusedSuccessor>,
+    /// The user of restricted pods, if their namespace could be read, and when that was tried.
+    pub pod_user: Option<(Option<PodUser>, Timestamp)>,
     /// The last handshake through the routes.
     pub attempt: Option<Attempt>,
     /// How far the current defragmentation is.

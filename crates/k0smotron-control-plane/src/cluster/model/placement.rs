@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::hosted::PodUser;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,21 @@ pub struct Placement {
     pub has_zones: bool,
     /// The PVCs of etcd that no pod can mount any more, each with the node to which it is tied.
     pub stranded_claims: BTreeMap<String, String>,
+    /// The user of restricted pods in their namespace, if that has been read. It does not depend on the nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<PodUser>,
+    /// What is known of a new image on one of the nodes. It does not depend on reading them either.
+    #[serde(skip)]
+    pub image_check: ImageCheckFacts,
+}
+
+/// The trials of new images (H-141).
+#[derive(Clone, Debug, Default)]
+pub struct ImageCheckFacts {
+    /// Their pods.
+    pub pods: Vec<Seen<PodFact>>,
+    /// A quota or a policy refuses the pod that is due.
+    pub is_refused: bool,
 }
 
 /// One node.

@@ -1,4 +1,4 @@
-//! The k0s image whose pods share their binaries, which the manager chooses for new clusters only (H-95).
+//! The k0s image whose pods share their binaries, which the manager chooses only for new and for restricted clusters (H-95).
 
 use api::{HostedControlPlaneSpec, Image};
 use k0s::Version;
@@ -23,7 +23,7 @@ impl Origin {
     }
 }
 
-/// The repository that a new cluster gets from the settings, until its annotation records it.
+/// The repository that a new or restricted cluster gets from the settings, until its annotation records it.
 pub fn newly_chosen<'a>(
     origin: &Origin,
     spec: &HostedControlPlaneSpec,
@@ -31,7 +31,8 @@ pub fn newly_chosen<'a>(
     running: &Running<'_>,
     operator: &'a Operator,
 ) -> Option<&'a str> {
-    let is_open = running.is_new && origin.unpacked_image().is_none() && spec.own_image().is_none();
+    let is_due = running.is_new || spec.is_restricted();
+    let is_open = is_due && origin.unpacked_image().is_none() && spec.own_image().is_none();
     operator.unpacked_k0s_image.as_deref().filter(|_| is_open && can_be_unpacked(version))
 }
 

@@ -53,7 +53,7 @@ impl Default for Operator {
 
 impl Operator {
     /// A default image, in the registry of the settings if there is one.
-    fn image(&self, image: &str) -> String {
+    pub(in crate::cluster) fn image(&self, image: &str) -> String {
         match (&self.image_registry, image.split_once('/')) {
             (Some(registry), Some((_, path))) => format!("{}/{path}", registry.trim_end_matches('/')),
             _ => image.to_owned(),
@@ -150,7 +150,7 @@ impl<'a> Wanted<'a> {
     /// Reads a valid spec. The errors are those of texts that cannot be read, and of settings that this version of k0s
     /// does not know.
     pub(crate) fn unpatched(
-        origin: Origin,
+        mut origin: Origin,
         spec: &'a HostedControlPlaneSpec,
         running: &Running<'_>,
         operator: &Operator,
@@ -159,10 +159,16 @@ impl<'a> Wanted<'a> {
         let names = Names::new(&origin.name);
         let (tag, version) = tag(spec, running, operator, &mut errors);
         let newly_chosen = unpacked::newly_chosen(&origin, spec, &version, running, operator);
+        if running.is_new && newly_chosen.is_some() {
+            origin.tune_by_default();
+        }
         let runs = running.image.map(|image| Image::of(image).name);
         let or_default =
             |own: Option<&str>, default: &str| own.map_or_else(|| operator.image(default), str::to_owned);
-        let repository = unpacked::repository(origin.unpacked_image().or(newly_chosen), runs, &version);
+        let chosen = origin.unpacked_image().or(newly_chosen);
+        // Only that image is known to have the launcher.
+        let runs = chosen.filter(|_| spec.is_restricted()).or(runs);
+        let repository = unpacked::repository(chosen, runs, &version);
         let name = or_default(repository, K0S_IMAGE);
         let mut image = spec.own_image().map_or(Image { name: &name, tag: None, digest: None }, Image::of);
         image.tag.get_or_insert(&tag);

@@ -187,6 +187,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
     monitoring::add_to(&mut template, wanted);
     super::keyring::add_to(&mut template, wanted);
     super::audit::add_to(&mut template, wanted);
+    super::restricted::add_to(&mut template, wanted);
     super::eviction::add_to(&mut template, wanted);
     template
 }

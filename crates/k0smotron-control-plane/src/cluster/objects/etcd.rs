@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_of, sized_claim, spread};
 use super::template::Template;
-use super::{additions, service};
+use super::{additions, restricted, service};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quorum::QuorumRecovery;
 use crate::cluster::model::record::Record;
@@ -98,8 +98,9 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
     let from_go = wanted.origin.go.as_ref().and(wanted.spec.etcd());
     // The kubelet expands variables in it, as it does in Go's script.
     let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(wanted)));
+    let check = restricted::check_access(wanted, "/var/lib/k0s/etcd /var/lib/k0s/etcd/member");
     // A member talks only to other members.
-    let script = additions::without_proxy("*") + &prologue.unwrap_or_default() + SCRIPT;
+    let script = additions::without_proxy("*") + &check + &prologue.unwrap_or_default() + SCRIPT;
     let mut args = vec![json!("/bin/sh"), json!("-ec"), json!(script), json!("etcd")];
     args.extend(arguments(wanted).into_iter().map(Value::from));
     let health = json!({"command": [
@@ -114,7 +115,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
     };
     let (_, restart_at) = wanted.restart_at();
     let resources = wanted.spec.etcd().and_then(|etcd| etcd.resources.as_ref());
-    clean(json!({
+    let mut template = clean(json!({
         "metadata": {
             "labels": wanted.origin.etcd_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
@@ -163,7 +164,9 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
                 {"name": "members", "configMap": {"name": wanted.names.etcd_members(), "optional": true}},
             ],
         },
-    }))
+    }));
+    restricted::apply(&mut template, wanted);
+    template
 }
 
 /// Arguments of etcd that are the same for every member. The data directory comes last, so that the arguments of the

@@ -9,6 +9,7 @@ use k0s::{sorted, without_empty};
 use serde_json::{Value, json};
 
 use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD, MONITORING};
+use super::restricted;
 use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
 
 /// The version of this list of inputs. Another one would restart the pods of all clusters.
@@ -23,6 +24,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         // These are read below with their defaults.
         image: _, version: _, service_account: _, external_address: _, service: _, ingress: _, gateway: _, persistence: _,
         storage: _, k0s_config: _, certificate_refs: _, monitoring: _, patches: _, pod_template: _, secrets_encryption: _,
+        pod_security: _,
         // These reach no pod.
         replicas: _, remote_host_cluster: _, kubeconfig_secret_metadata: _, pod_disruption_budget: _, network_policy: _,
         rollout: _, hibernate: _, backup: _, restore: _, join_token_requests: _, kubeconfig: _,
@@ -69,6 +71,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         // As text, because an empty value has a meaning in a rule.
         "audit": spec.audit_policy().and(audit.as_ref()).map(|audit| sorted(&json!(audit)).to_string()),
         "keys": wanted.keys,
+        "user": restricted::user(wanted),
     }))
 }
 
@@ -86,6 +89,7 @@ pub fn etcd(wanted: &Wanted<'_>) -> String {
         "podTemplate": {"spec": {"imagePullSecrets": spec.etcd_pull_secrets()}},
         "customised": customise::digest(wanted, &[ETCD]),
         "restartAt": wanted.restart_at().1,
+        "user": restricted::user(wanted),
     }))
 }
 

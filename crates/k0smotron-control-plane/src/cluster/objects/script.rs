@@ -5,7 +5,7 @@ use cluster_api::ValidationError;
 use k0s::{Stacks, Version};
 use serde_json::{Value, json};
 
-use super::{additions, customise, hurry, nats, storage};
+use super::{additions, customise, hurry, nats, restricted, storage, tuning};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::{DataVolume, Wanted};
@@ -143,11 +143,15 @@ fn generated(wanted: &Wanted<'_>) -> String {
     let (guard, hold) = (guard(wanted).unwrap_or_default(), hold(wanted, Some(&wanted.version)));
     let remove_stale = if matches!(wanted.data, DataVolume::EmptyDir) { "" } else { REMOVE_STALE };
     // k0s runs kine as this user, or as root if the image lacks it.
-    let chown =
-        if wanted.runs_nats() { &format!("chown -R kube-apiserver {} || true\n", nats::DATA) } else { "" };
+    let chown = if wanted.runs_nats() && !wanted.spec.is_restricted() {
+        &format!("chown -R kube-apiserver {} || true\n", nats::DATA)
+    } else {
+        ""
+    };
     let report = [REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat();
     let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
-    format!("{guard}{COPY_CAS}{remove_stale}{hold}{chown}{report}{exec}k0s \"$@\"\n")
+    let tuning = tuning::lines(wanted);
+    format!("{guard}{COPY_CAS}{remove_stale}{hold}{chown}{tuning}{report}{exec}k0s \"$@\"\n")
 }
 
 fn limited_exec() -> String {
@@ -166,12 +170,16 @@ pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
         // The kubelet would expand variables in them.
         script.insert_str(0, &lines.replace('$', "$$"));
     }
+    if wanted.spec.is_restricted() {
+        script = restricted::script(wanted, &script);
+    }
     if wanted.runs_etcd() {
         script.insert_str(0, &additions::without_proxy(&storage::etcd_host(wanted)));
     }
     let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(&limited_exec());
     let limit = TIME_LIMIT.into_iter().filter(|_| lacks_limit);
-    limit.chain(["/bin/sh", "-ec", &script]).map(str::to_owned).collect()
+    let launcher = wanted.spec.is_restricted().then_some(restricted::LAUNCHER);
+    limit.chain(launcher).chain(["/bin/sh", "-ec", &script]).map(str::to_owned).collect()
 }
 
 /// Whether the pods of a StatefulSet restart k0s by themselves, which is known also while their data source is not.

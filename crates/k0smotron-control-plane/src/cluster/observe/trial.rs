@@ -18,6 +18,7 @@ use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::clients::{Revision, Trial};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::customise::{self, Customised};
+use crate::cluster::rules::pods::switch;
 use crate::cluster::rules::spec::preview;
 use crate::cluster::rules::spec::validation::wanted;
 
@@ -40,6 +41,9 @@ impl Reader<'_> {
             return Ok(Some(known));
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
+        if let Some(error) = self.volume_against_switch(seen).await? {
+            return Ok(Some(self.hosted.remember_trial(seen, Some(error), RETRY)));
+        }
         for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
             let sources = customise::sources(&wanted, &object);
             let mut refusal = self.reconcile.refusal(&object).await?;
@@ -100,18 +104,16 @@ impl Hosted {
         let origin = &seen.origin;
         let port = workload::taken_node_port(&status.message);
         let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
-        let error = match port {
-            Some(port) => {
-                let holder = workload::node_port_holder(self.context.client(), &origin.namespace, port).await;
-                let message =
-                    format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
-                ValidationError::new("spec.service", "", message)
-            }
-            None => ValidationError::new(
-                sources.as_deref().unwrap_or("spec"),
-                "",
-                format!("the API server refuses an object generated from it: {}", status.message),
-            ),
+        let error = if let Some(port) = port {
+            let holder = workload::node_port_holder(self.context.client(), &origin.namespace, port).await;
+            let message = format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
+            ValidationError::new("spec.service", "", message)
+        } else {
+            let remedy = switch::remedy(seen, seen.spec.is_restricted(), &status.message);
+            let remedy = remedy.map(|remedy| format!("; {remedy}")).unwrap_or_default();
+            let message =
+                format!("the API server refuses an object generated from it: {}{remedy}", status.message);
+            ValidationError::new(sources.as_deref().unwrap_or("spec"), "", message)
         };
         self.remember_trial(seen, Some(error), delay)
     }

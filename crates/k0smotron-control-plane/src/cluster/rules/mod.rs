@@ -52,11 +52,13 @@ pub mod pods {
     pub mod correction;
     pub mod failure;
     pub mod hibernation;
+    pub mod image_check;
     pub mod missing;
     pub mod rollback;
     pub mod rollout;
     pub mod surge;
     pub mod surplus;
+    pub mod switch;
     pub mod upgrade;
     pub mod window;
 }

@@ -4,10 +4,11 @@ use jiff::SignedDuration;
 use kube::api::DynamicObject;
 use serde_json::json;
 
-use super::rollback;
+use super::{rollback, switch};
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::model::quota::Shortage;
+use crate::cluster::objects::restricted;
 use crate::cluster::objects::template::INPUTS;
 use crate::cluster::rules::spec::preview;
 
@@ -74,7 +75,8 @@ impl Missing<'_> {
         let Some(why) = of_pod(refusal) else {
             return self.without_claim(seen);
         };
-        let remedy = self.remedy(seen, why).unwrap_or_else(|| "remove that cause".to_owned());
+        let remedy = self.security_remedy(seen, why).or_else(|| self.remedy(seen, why));
+        let remedy = remedy.unwrap_or_else(|| "remove that cause".to_owned());
         Some(format!("pod {} is refused: {}; {remedy}", self.name, reconcile::redact(why, &[])))
     }
 
@@ -95,9 +97,7 @@ impl Missing<'_> {
     /// The remedy for Kubernetes' own checks. Other policies may treat a StatefulSet's pod differently from the manager's.
     fn remedy(&self, seen: &Observed, why: &str) -> Option<String> {
         if why.contains("PodSecurity") {
-            return Some(
-                "the pods need the Pod Security level baseline, or privileged for a hostPath".to_owned(),
-            );
+            return self.security_remedy(seen, why);
         }
         let field = if self.set.name == seen.names().etcd() {
             "spec.storage.etcd.resources"
@@ -106,6 +106,10 @@ impl Missing<'_> {
         };
         let is_limit = why.contains("quota") || why.contains("usage per") || why.contains("ratio per");
         is_limit.then(|| format!("set {field}, or raise the limits of the namespace"))
+    }
+
+    fn security_remedy(&self, seen: &Observed, why: &str) -> Option<String> {
+        switch::remedy(seen, restricted::is_in(self.set), why).map(str::to_owned)
     }
 
     /// A StatefulSet creates the PVCs first. The manager may not create any, not even in a dry run.

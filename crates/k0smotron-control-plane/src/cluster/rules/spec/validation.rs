@@ -10,8 +10,8 @@ use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::{Operator, Running, Wanted, config_error};
 use crate::cluster::objects::template::NETWORK;
-use crate::cluster::objects::{config, sample, script};
-use crate::cluster::rules::pods::rollback;
+use crate::cluster::objects::{config, restricted, sample, script};
+use crate::cluster::rules::pods::{rollback, switch};
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 
@@ -30,6 +30,7 @@ pub fn errors(seen: &Observed) -> Vec<ValidationError> {
             if is_customised && errors.is_empty() {
                 errors.extend(preview::objects(seen, &wanted).err().or_else(|| patched?.err()));
             }
+            errors.extend(switch::errors(seen, &wanted));
             errors
         }
         Err(errors) => errors,
@@ -74,7 +75,11 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
         source_in_pod: seen.storage().is_in_pod(),
         is_new: !seen.has_run(),
     };
-    let mut wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
+    let mut origin = seen.origin.clone();
+    origin
+        .annotations
+        .extend(seen.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
+    let mut wanted = Wanted::of(origin, &seen.spec, &running, &seen.operator)?;
     wanted.keys = seen.keyring().map(pki::KeyringFact::stamp);
     let mut errors = changed_network(seen, &wanted).unwrap_or_default();
     errors.extend(volumes::replaced(seen, &wanted));

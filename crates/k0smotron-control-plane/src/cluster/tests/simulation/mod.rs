@@ -22,6 +22,7 @@ mod invariants;
 mod kubernetes;
 mod manager;
 mod namesake;
+mod restricted;
 mod self_growth;
 mod snapshots;
 mod story;

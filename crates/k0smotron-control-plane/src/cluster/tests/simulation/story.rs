@@ -64,6 +64,8 @@ pub enum Event {
     Move,
     NewCas,
     RotateKeys,
+    /// Sets or removes `spec.podSecurity`.
+    Restrict(bool),
     MistypeFlag,
     /// In the dynamic configuration.
     MistypeSchedulerFlag,
@@ -161,6 +163,7 @@ impl Story {
             let loss = Event::LoseQuorum(dice.pick(&[0, 1, 2]), dice.pick(&[Fate::Destroyed, Fate::Stalled]));
             events.insert(dice.pick(&[0, 1, 2, 3]), (loss, dice.pick(&[10, 35, 60, 90, 150])));
         }
+        super::restricted::add_to(seed, &mut events);
         Self { seed, shape: Shape { replicas, members }, budget, events }
     }
 

@@ -141,6 +141,7 @@ impl World {
                 let generation = self.api.spec.key_generation().unwrap_or_default() + 1;
                 self.edit(&json!({"secretsEncryption": {"keyGeneration": generation}}));
             }
+            Event::Restrict(is_restricted) => self.restrict(is_restricted),
             Event::MistypeFlag => self.edit(&json!({"controlPlaneFlags": [format!("--{TYPO}")]})),
             Event::MistypeSchedulerFlag => self.edit(&json!({"k0sConfig": {"spec": {"scheduler": unknown_flag}}})),
             Event::BreakLeader => self.edit(&json!({"k0sConfig": {"spec": {"controllerManager": unknown_flag}}})),
@@ -228,6 +229,7 @@ impl World {
     fn take_back(&mut self) {
         let version = self.user.right_version.take().unwrap_or_else(|| self.user.spec["version"].clone());
         self.edit(&json!({"controlPlaneFlags": null, "image": self.user.image, "k0sConfig": null, "version": version}));
+        self.edit(&json!({"podSecurity": null}));
         self.edit(&requests(512));
         self.edit_etcd(
             &json!({"args": null, "image": self.user.etcd_image, "replicas": self.api.spec.etcd_replicas().min(3)}),

@@ -1,0 +1,104 @@
+//! Whether pods can start with the `spec.podSecurity` that is asked for. What is known to fail is refused before a pod ends,
+//! because a namespace that already enforces `restricted` would not admit the former pods again (H-133, H-134).
+
+use api::Image;
+use api::defaults::K0S_IMAGE;
+use cluster_api::ValidationError;
+use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec};
+
+use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::restricted;
+use crate::cluster::rules::storage::database_in_pod;
+
+const FIELD: &str = "spec.podSecurity";
+
+/// The errors that depend on the manager's settings, or on what runs.
+pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+    let mut errors = Vec::new();
+    if seen.spec.is_restricted() {
+        errors = seen.spec.restricted_version_errors(&wanted.version);
+        let repository = Image::of(&wanted.image).name;
+        let official = [K0S_IMAGE, "docker.io/k0sproject/k0s", &seen.operator.image(K0S_IMAGE)];
+        if errors.is_empty() && official.contains(&repository) {
+            let remedy = format!(
+                "needs {}, which the image {repository} lacks; set spec.image to the image with shared binaries, or \
+                 leave it out and start the manager with --unpacked-k0s-image",
+                restricted::LAUNCHER
+            );
+            errors.push(ValidationError::new(FIELD, "Restricted", remedy));
+        }
+    }
+    if seen.control_plane.as_ref().is_some_and(|set| switches(seen, set))
+        && wanted.loses_data_with_its_pod()
+        && seen.has_served()
+        && !database_in_pod::is_on_another_volume(seen)
+    {
+        let remedy = "cannot change, because the database is on an emptyDir and would end with the pod; set it back, or \
+                      create a new cluster";
+        errors.push(ValidationError::new(FIELD, "", remedy));
+    }
+    errors
+}
+
+fn switches(seen: &Observed, set: &Seen<SetFact>) -> bool {
+    restricted::is_in(set) != seen.spec.is_restricted()
+}
+
+/// The PVCs with files of one user that another one is about to need. Only k0s as root can open any file.
+pub fn claims_to_hand_over(seen: &Observed) -> Vec<&Seen<ClaimFact>> {
+    let has_files = seen.has_served() || !seen.pods.is_empty() || !seen.etcd_pods.is_empty();
+    let sets = seen.etcd.iter().chain(seen.control_plane.iter().filter(|_| seen.spec.is_restricted()));
+    let sets: Vec<_> = sets.filter(|set| has_files && switches(seen, set)).collect();
+    let is_needed = |claim: &&Seen<ClaimFact>| sets.iter().any(|set| claim.stem().ends_with(&set.name));
+    seen.claims.iter().filter(is_needed).filter(|claim| !claim.fact.volume.is_empty()).collect()
+}
+
+/// An error if the kubelet does not apply `fsGroup` to the volume of such a PVC. `policy` is the `fsGroupPolicy` of its CSI
+/// driver, if that is known.
+pub fn volume_error(
+    claim: &str,
+    volume: &PersistentVolumeSpec,
+    policy: Option<&str>,
+) -> Option<ValidationError> {
+    let is_ignored = |csi: &&CSIPersistentVolumeSource| match policy {
+        None | Some("File") => false,
+        Some("None") => true,
+        Some(_) => {
+            csi.fs_type.as_deref().is_none_or(str::is_empty)
+                || !volume.access_modes.iter().flatten().any(|mode| mode.starts_with("ReadWriteOnce"))
+        }
+    };
+    let kind = match (&volume.host_path, &volume.nfs) {
+        (Some(_), _) => "hostPath",
+        (_, Some(_)) => "nfs",
+        _ => volume.csi.as_ref().filter(is_ignored)?.driver.as_str(),
+    };
+    let remedy = format!(
+        "cannot change, because the {kind} volume of PVC {claim} ignores fsGroup, so the new pods could not open their \
+         data; set it back, and restore a Snapshot into a new cluster instead"
+    );
+    Some(ValidationError::new(FIELD, "", remedy))
+}
+
+/// What to do if Pod Security or OpenShift refuses a pod. `is_restricted`: the pod was built for that level.
+pub fn remedy(seen: &Observed, is_restricted: bool, refusal: &str) -> Option<&'static str> {
+    let by_openshift = refusal.contains("security context constraint");
+    if !by_openshift && !refusal.contains("PodSecurity") {
+        return None;
+    }
+    Some(match (is_restricted, seen.spec.is_restricted()) {
+        (true, _) if by_openshift => {
+            "let the manager get the namespace to learn its IDs, and check spec.podTemplate and spec.patches"
+        }
+        (true, _) => "remove that from spec.podTemplate or spec.patches",
+        (false, true) => {
+            "the switch to spec.podSecurity: Restricted has not happened, so allow the level baseline until it has"
+        }
+        (false, false) if by_openshift || refusal.contains("PodSecurity \"restricted") => {
+            "set spec.podSecurity to Restricted, or allow the level baseline in the namespace"
+        }
+        (false, false) => "the pods need the Pod Security level baseline, or privileged for a hostPath",
+    })
+}

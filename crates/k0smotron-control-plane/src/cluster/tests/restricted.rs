@@ -1,0 +1,252 @@
+//! Pods that pass the Pod Security level `restricted` (H-131 to H-136).
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::Path;
+use std::process::{Command, Output};
+
+use api::hosted::PodUser;
+use serde_json::{Value, json};
+
+use super::settled::{ETCD, SQLITE, settled};
+use super::world::{changed, exposed, reconciled, running, with_keys, with_spec};
+use crate::cluster::model::facts::list;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::restricted::{self, POD_USER};
+use crate::cluster::rules::pods::{missing::Missing, switch};
+use crate::cluster::rules::spec::validation;
+
+const RESTRICTED: &str = "podSecurity: Restricted\nimage: own/k0s";
+const ON_A_PVC: &str = "persistence: {type: pvc, persistentVolumeClaim: {spec: {accessModes: [ReadWriteOnce], \
+    resources: {requests: {storage: 1Gi}}}}}";
+
+fn started(spec: &str, user: Option<PodUser>) -> Observed {
+    let mut seen = exposed(with_keys(with_spec(spec)));
+    seen.placement.user = user;
+    (0..4).fold(seen, |seen, _| running(reconciled(seen)))
+}
+
+fn templates(seen: &Observed) -> Vec<Value> {
+    seen.sets().map(|set| set.fact.template()).collect()
+}
+
+fn errors(mut seen: Observed, spec: &str) -> String {
+    let asked = with_spec(spec);
+    (seen.spec, seen.errors) = (asked.spec, asked.errors);
+    cluster_api::ValidationError::join(&validation::errors(&seen))
+}
+
+#[test]
+fn h131_all_containers_run_as_one_user_without_capabilities() {
+    let seen = started(
+        &format!("{ETCD}\n{RESTRICTED}\naudit: {{enabled: true}}\nmonitoring: {{enabled: true}}"),
+        None,
+    );
+    let mut names = Vec::new();
+    for template in templates(&seen) {
+        let pod = &template["spec"];
+        let expected = json!({
+            "runAsNonRoot": true, "runAsUser": 65532, "runAsGroup": 65532, "fsGroup": 65532,
+            "seccompProfile": {"type": "RuntimeDefault"},
+        });
+        assert_eq!(pod["securityContext"], expected);
+        for container in list(&pod["containers"]).chain(list(&pod["initContainers"])) {
+            let mut security = container["securityContext"].clone();
+            security.as_object_mut().unwrap().shift_remove("readOnlyRootFilesystem");
+            assert_eq!(
+                security,
+                json!({"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}})
+            );
+            names.push(container["name"].as_str().unwrap().to_owned());
+        }
+    }
+    assert_eq!(names, ["etcd", "controller", "monitoring-agent", "monitoring-proxy", "audit"]);
+}
+
+#[test]
+fn h131_k0s_runs_under_the_launcher_and_needs_nothing_in_run_even_with_a_patched_script() {
+    let patch = r#"patches: [{target: {kind: ConfigMap, component: entrypoint}, patch: {type: merge, content: '{"data": {"k0smotron-entrypoint.sh": "exec k0s \"$@\""}}'}}]"#;
+    for more in ["", patch] {
+        let template = templates(&started(&format!("{ETCD}\n{RESTRICTED}\n{more}"), None)).remove(1);
+        let args = template["spec"]["containers"][0]["args"].as_array().unwrap();
+        assert_eq!(args[..3], ["k0s-launcher", "/bin/sh", "-ec"]);
+        let script = args[3].as_str().unwrap();
+        assert!(!script.contains(" /run/k0s/") && !script.contains(" /run/k0s."), "{script}");
+    }
+}
+
+#[test]
+fn h131_the_kubelet_creates_the_folders_above_mount_points() {
+    let sub_paths = |mounts: &str| -> Vec<Value> {
+        let template = templates(&started(&format!("{SQLITE}\n{RESTRICTED}\n{mounts}"), None)).remove(0);
+        let mounts = list(&template["spec"]["containers"][0]["volumeMounts"]);
+        mounts.filter(|it| it["name"] != "k0s-config").filter_map(|it| it.get("subPath").cloned()).collect()
+    };
+    assert_eq!(sub_paths(""), ["manifests"]);
+    assert_eq!(
+        sub_paths("mounts: [{path: /var/lib/k0s/pki/oidc, secret: {secretName: a}}]"),
+        ["manifests", "pki"]
+    );
+    assert!(sub_paths("mounts: [{path: /var/lib/k0s/manifests, emptyDir: {}}]").is_empty());
+}
+
+#[test]
+fn h131_baseline_is_what_clusters_without_the_field_have_and_get_back() {
+    let spec = format!("{ETCD}\nimage: own/k0s");
+    let before = started(&spec, None);
+    assert_eq!(
+        templates(&changed(before.clone(), &format!("{spec}\npodSecurity: Baseline"))),
+        templates(&before)
+    );
+    let switched = running(changed(before.clone(), &format!("{ETCD}\n{RESTRICTED}")));
+    assert!(switched.sets().all(restricted::is_in));
+    assert_eq!(templates(&changed(switched, &spec)), templates(&before));
+}
+
+#[test]
+fn h132_the_ids_of_the_namespace_are_followed_and_outlast_its_being_unreadable() {
+    let ids = |seen: &Observed| -> Vec<Value> {
+        let of =
+            |it: &Value| json!(["runAsUser", "fsGroup"].map(|field| &it["spec"]["securityContext"][field]));
+        templates(seen).iter().map(of).collect()
+    };
+    let mut seen = started(&format!("{ETCD}\n{RESTRICTED}"), Some(PodUser { user: 5000, group: 7000 }));
+    assert_eq!(seen.origin.annotations[POD_USER], "5000:7000");
+    seen.placement.user = None;
+    assert_eq!(ids(&reconciled(seen.clone())), vec![json!([5000, 7000]); 2]);
+    seen.placement.user = Some(PodUser { user: 9000, group: 9000 });
+    assert_eq!(ids(&reconciled(seen)), vec![json!([9000, 9000]); 2]);
+}
+
+#[test]
+fn h133_a_switch_gets_the_recommended_image_or_is_refused() {
+    let spec = format!("{ETCD}\npodSecurity: Restricted");
+    let mut seen = settled(ETCD);
+    assert!(errors(seen.clone(), &spec).contains("--unpacked-k0s-image"));
+    seen.operator.unpacked_k0s_image = Some("shared/k0s".into());
+    assert_eq!(errors(seen.clone(), &spec), "");
+    let image = changed(seen, &spec).control_plane.unwrap().fact.image();
+    assert_eq!(image.as_deref(), Some("shared/k0s:v1.36.3-k0s.2"));
+}
+
+#[test]
+fn h133_what_cannot_go_with_it_is_named() {
+    for (spec, expected) in [
+        ("version: v1.35.7+k0s.0", "needs k0s 1.36"),
+        ("persistence: {type: hostPath, hostPath: /a}", "spec.persistence.type"),
+        ("mounts: [{path: /a, emptyDir: {}}, {path: /b, hostPath: {path: /b}}]", "spec.mounts[1]"),
+        ("manifests: [{name: a, nfs: {server: b, path: /c}}]", "spec.manifests[0]"),
+        ("controlPlaneFlags: [--data-dir=/a]", "spec.controlPlaneFlags[0]"),
+        ("version: v1.37.0+k0s.0\nservice: {apiPort: 443}", "spec.service.apiPort"),
+    ] {
+        let found = errors(with_spec("replicas: 1"), &format!("{spec}\n{RESTRICTED}"));
+        assert!(found.contains(expected) && found.matches("Restricted").count() == 1, "{found}");
+        assert!(!errors(with_spec("replicas: 1"), spec).contains("Restricted"), "{spec}");
+    }
+    let running_version = errors(settled("version: v1.35.7+k0s.0\nreplicas: 3"), RESTRICTED);
+    assert!(running_version.contains("needs k0s 1.36"), "{running_version}");
+}
+
+#[test]
+fn h133_a_refused_pod_names_the_field() {
+    let remedy = |seen: &Observed, refusal: &str| {
+        let pod = Missing { set: seen.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
+        pod.explain(seen, Some(refusal)).unwrap()
+    };
+    let by_level = r#"violates PodSecurity "restricted:latest": runAsNonRoot != true"#;
+    let mut seen = settled(SQLITE);
+    for refusal in [by_level, "unable to validate against any security context constraint"] {
+        assert!(remedy(&seen, refusal).contains("set spec.podSecurity to Restricted"), "{refusal}");
+    }
+    assert!(!remedy(&seen, r#"violates PodSecurity "baseline:latest": hostPath"#).contains("podSecurity"));
+    seen.spec = with_spec(&format!("{SQLITE}\n{RESTRICTED}")).spec;
+    assert!(remedy(&seen, by_level).ends_with("allow the level baseline until it has"));
+}
+
+#[test]
+fn h134_a_database_on_an_empty_dir_does_not_switch() {
+    let restricted = format!("{SQLITE}\n{RESTRICTED}");
+    assert!(errors(settled(SQLITE), &restricted).contains("emptyDir"));
+    assert!(errors(started(&restricted, None), SQLITE).contains("emptyDir"));
+    assert_eq!(errors(started(&restricted, None), &restricted), "");
+    // Its pods were refused, so it has no data.
+    let never_started = (0..4).fold(exposed(with_keys(with_spec(SQLITE))), |seen, _| reconciled(seen));
+    assert!(never_started.control_plane.is_some());
+    assert_eq!(errors(never_started, &restricted), "");
+}
+
+#[test]
+fn h134_only_volumes_that_change_hands_must_honour_fs_group() {
+    let claims = |mut seen: Observed, spec: &str| {
+        seen.spec = with_spec(spec).spec;
+        switch::claims_to_hand_over(&seen).len()
+    };
+    let restricted = format!("{ETCD}\n{RESTRICTED}");
+    assert_eq!((claims(settled(ETCD), &restricted), claims(settled(ETCD), ETCD)), (3, 0));
+    let seen = started(&restricted, None);
+    assert_eq!((claims(seen.clone(), ETCD), claims(seen, &restricted)), (3, 0));
+    let csi = |fs_type: &str, mode: &str| json!({"accessModes": [mode], "csi": {"driver": "d", "volumeHandle": "h", "fsType": fs_type}});
+    let by_default = Some("ReadWriteOnceWithFSType");
+    for (volume, policy, is_refused) in [
+        (json!({"hostPath": {"path": "/a"}}), None, true),
+        (json!({"nfs": {"server": "a", "path": "/"}}), None, true),
+        (json!({"local": {"path": "/a"}}), None, false),
+        (csi("ext4", "ReadWriteOnce"), Some("None"), true),
+        (csi("ext4", "ReadWriteOncePod"), by_default, false),
+        (csi("ext4", "ReadWriteMany"), by_default, true),
+        (csi("", "ReadWriteOnce"), by_default, true),
+        (csi("", "ReadWriteMany"), Some("File"), false),
+        (csi("", "ReadWriteMany"), None, false),
+    ] {
+        let error = switch::volume_error("a", &serde_json::from_value(volume.clone()).unwrap(), policy);
+        assert_eq!(error.is_some(), is_refused, "{volume} {policy:?}");
+    }
+}
+
+/// Runs what precedes the usual script, in this folder, with another answer to one of its tests.
+fn prepare(folder: &Path, config: &str, (test, answer): (&str, &str)) -> Output {
+    let template = templates(&started(&format!("{SQLITE}\n{ON_A_PVC}\n{RESTRICTED}"), None)).remove(0);
+    let script = template["spec"]["containers"][0]["args"][3].as_str().unwrap();
+    let (start, _) = script.split_once("mkdir -p /var/lib/k0s/pki").unwrap();
+    assert!(start.contains(test), "{start}");
+    fs::write(folder.join("k0s.yaml"), config).unwrap();
+    let root = folder.to_str().unwrap();
+    let start = start.replace(test, answer).replace("/var/lib/k0s", root).replace("/etc/k0s", root);
+    Command::new("/bin/sh").args(["-ec", &start]).output().unwrap()
+}
+
+fn mode(file: &Path) -> u32 {
+    fs::metadata(file).unwrap().mode() & 0o777
+}
+
+const OF_ANOTHER_USER: (&str, &str) = (r#"[ ! -O "$db" ]"#, "true");
+
+#[test]
+fn h135_the_database_of_another_user_is_copied_once_and_opened_to_all() {
+    for (config, path) in
+        [("", "db/state.db"), ("    dataSource: sqlite://file:own/k.db?_journal=WAL\n", "own/k.db")]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        let database = folder.path().join(path);
+        assert!(prepare(folder.path(), config, OF_ANOTHER_USER).status.success());
+        assert_eq!((mode(&database), mode(database.parent().unwrap())), (0o666, 0o750));
+        fs::write(&database, "data").unwrap();
+        fs::set_permissions(&database, fs::Permissions::from_mode(0o664)).unwrap();
+        let _keeps_its_inode = fs::File::open(&database).unwrap();
+        let inode = || fs::metadata(&database).unwrap().ino();
+        let inodes = [0, 1, 2].map(|_| (inode(), prepare(folder.path(), config, OF_ANOTHER_USER)).0);
+        assert!(inodes[0] != inodes[1] && inodes[1] == inodes[2], "{inodes:?}");
+        assert_eq!((mode(&database), &*fs::read_to_string(&database).unwrap()), (0o666, "data"));
+    }
+}
+
+#[test]
+fn h136_a_closed_volume_is_not_taken_for_an_empty_one_and_an_empty_one_still_is() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir_all(folder.path().join("manifests/k0s-telemetry")).unwrap();
+    fs::write(folder.path().join("manifests/k0s-telemetry/has-data"), "").unwrap();
+    let closed = prepare(folder.path(), "", ("[ ! -w $folder ]", "true"));
+    assert_eq!(closed.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&closed.stderr).contains("honours fsGroup"));
+    assert_eq!(prepare(folder.path(), "", OF_ANOTHER_USER).status.code(), Some(66));
+}
