@@ -2,6 +2,7 @@
 
 use testbed::control_plane::AuditEntry;
 
+use crate::labels;
 use crate::managers::Release;
 use crate::snapshot::Change;
 
@@ -86,7 +87,12 @@ pub fn is_for_new_webhook(base: &Release, write: &AuditEntry) -> bool {
 }
 
 /// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
-pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
+pub fn findings(
+    base: &Release,
+    releases: [&Release; 2],
+    writes: &[AuditEntry],
+    changes: &[Change],
+) -> Vec<String> {
     let is_allowed = |change: &Change| {
         let (plural, _, name) = &change.object;
         // An event is named after its object, with a suffix.
@@ -109,6 +115,7 @@ pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Ve
     let has_checks = base.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""));
     let is_of_checks = |change: &Change| WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path));
     let changes = changes.iter().filter(|it| !ABOUT_BOOTSTRAP_DATA.contains(&&*it.path));
+    let changes = changes.filter(|it| !labels::is_expected(it, releases));
     let changes = changes.filter(|it| has_checks || !is_of_checks(it)).filter(|it| {
         !((!base.has_security() && reports_progress(it)) || (is_first_release(base) && is_allowed(it)))
     });

@@ -76,7 +76,11 @@ pub async fn create(world: &World, hosting: &World, release: &Release) -> Result
             put(place, "v1 Secret", &format!("{name}-ca"), ca_of(&hosting.server)?).await?;
         }
         let cluster = json!({ "spec": spec });
-        let cluster = if ["sql", "remote"].contains(&name.as_str()) { as_deployed(cluster) } else { cluster };
+        let cluster = if ["sql", "remote", WITH_VOLUME].contains(&name.as_str()) {
+            as_deployed(cluster)
+        } else {
+            cluster
+        };
         put(world, "k0smotron.io/v1beta2 Cluster", name, cluster).await?;
     }
     for (name, spec) in [

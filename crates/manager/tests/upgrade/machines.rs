@@ -61,6 +61,7 @@ async fn create(
         let host =
             json!({"address": format!("192.0.2.{number}"), "port": port, "sshKeyRef": {"name": "ssh"}});
         let host = json!({"spec": {"pool": "pool", "machine": host}});
+        let host = if namespace == "tunnel" { as_deployed(host) } else { host };
         objects.apply("PooledRemoteMachine", &format!("host-{number}"), host).await?;
     }
     objects

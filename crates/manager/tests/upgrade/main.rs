@@ -1,4 +1,4 @@
-//! The upgrade from a release in `e2e/upgrade-from`, and the way back (H-22, H-28).
+//! The upgrade from a release in `e2e/upgrade-from`, and the way back (H-22, H-28, P-46).
 //!
 //! Both managers are real binaries with their own CRDs, roles and webhooks. API servers and members of etcd are real too.
 //! Kubelets, hosts, k0s and Cluster API are played by the simulators of the controllers' own tests.
@@ -7,6 +7,7 @@
 mod allowed;
 mod bed;
 mod hosted;
+mod labels;
 mod machines;
 mod managers;
 mod operations;
@@ -29,6 +30,7 @@ mod world;
 use std::env;
 use std::process::Command;
 use std::sync::Arc;
+use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use testbed::tools::{self, Files, Tool};
@@ -84,7 +86,7 @@ async fn under_running_clusters(release: Release) -> Result<()> {
     // An API server that is starting refuses requests.
     writes.retain(|it| it.code < 400);
     writes.retain(|it| it.namespace != "topology" || it.subresource != "status" && it.resource != "events");
-    let findings = allowed::findings(&release, &writes, &changes);
+    let findings = allowed::findings(&release, [&release; 2], &writes, &changes);
     ensure!(findings.is_empty(), "after the upgrade to {}: {findings:#?}", version.git_version);
     Ok(())
 }
@@ -92,11 +94,13 @@ async fn under_running_clusters(release: Release) -> Result<()> {
 async fn there_and_back(base: Release, new: Release) -> Result<()> {
     let mut bed = Box::pin(Bed::with_clusters_of(&base)).await?;
     let mut findings = Vec::new();
-    for release in [&new, &base] {
-        findings.extend(Box::pin(switch(&mut bed, &base, release)).await?);
+    // Setting the clusters up takes longer than a switch, so the same ones are upgraded with and without the setting.
+    let copying = new.with_instance_labels();
+    for pair in [&base, &copying, &new, &base, &new, &base].windows(2) {
+        findings.extend(Box::pin(switch(&mut bed, &base, [pair[0], pair[1]])).await?);
     }
     Box::pin(operations::are_completed_by_another_release(&mut bed, &base, &new)).await?;
-    findings.extend(Box::pin(switch(&mut bed, &base, &base)).await?);
+    findings.extend(Box::pin(switch(&mut bed, &base, [&new, &base])).await?);
     ensure!(
         findings.is_empty(),
         "allowed.rs does not list {} of the writes and changes above",
@@ -106,18 +110,24 @@ async fn there_and_back(base: Release, new: Release) -> Result<()> {
 }
 
 /// Gives settled clusters to a release, and returns what that does although it may not.
-async fn switch(bed: &mut Bed, base: &Release, release: &Release) -> Result<Vec<String>> {
+async fn switch(bed: &mut Bed, base: &Release, [former, release]: [&Release; 2]) -> Result<Vec<String>> {
+    let began = Instant::now();
     bed.manager.stop();
     let (before, position) = (bed.snapshot().await?, bed.audit_position()?);
     bed.manager.start(&bed.world, release).await?;
     let settled = bed.settles().await;
-    let changes = snapshot::changes(&before, &bed.snapshot().await?);
+    let after = bed.snapshot().await?;
+    let changes = snapshot::changes(&before, &after);
     let mut writes = bed.writes_since(&position)?;
     if release.name == "new" {
         writes.retain(|it| !allowed::is_for_new_webhook(base, it));
     }
-    let findings = allowed::findings(base, &writes, &changes);
-    eprintln!("the {} manager has taken over", release.name);
+    let setting = if release.copies_instance_labels { " with --instance-labels=copy" } else { "" };
+    eprintln!("the {} manager has taken over{setting} in {:.0?}", release.name, began.elapsed());
+    let mut findings = allowed::findings(base, [former, release], &writes, &changes);
+    if release.name == "new" {
+        findings.extend(labels::findings(&after, release.copies_instance_labels));
+    }
     for finding in &findings {
         eprintln!("  not allowed: {finding}");
     }

@@ -25,9 +25,12 @@ const CONTROLLERS: [&str; 7] = [
     "remotemachine",
 ];
 
+#[derive(Clone)]
 pub struct Release {
     pub name: &'static str,
     pub bundle: Vec<Value>,
+    /// It runs with `--instance-labels=copy`.
+    pub copies_instance_labels: bool,
     binary: PathBuf,
 }
 
@@ -35,7 +38,16 @@ impl Release {
     pub fn of(name: &'static str, binary: &str) -> Result<Self> {
         let bundle =
             testbed::yaml::objects(&testbed::run::run(binary, &["bundle", "all", "--image", name])?)?;
-        Ok(Self { name, bundle, binary: binary.into() })
+        Ok(Self { name, bundle, copies_instance_labels: false, binary: binary.into() })
+    }
+
+    pub fn with_instance_labels(&self) -> Self {
+        Self { copies_instance_labels: true, ..self.clone() }
+    }
+
+    /// Whether it copies the marks of deployment tools, as releases before a20081a3 do.
+    pub fn copies_all_labels(&self) -> bool {
+        !self.has_security()
     }
 
     /// Whether it knows `audit` and `secretsEncryption`, which came with a20081a3.
@@ -67,6 +79,7 @@ impl Manager {
                 format!("--webhook-port={WEBHOOK_PORT}"),
             ])
             .args(["--insecure-diagnostics", "--webhook-host=127.0.0.1"])
+            .args(release.copies_instance_labels.then_some("--instance-labels=copy"))
             .env("POD_NAME", release.name)
             .env("POD_NAMESPACE", "k0smotron")
             .start(world.server.dir())?;

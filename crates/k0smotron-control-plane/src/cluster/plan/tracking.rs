@@ -1,7 +1,7 @@
-//! Removes the marks of deployment tools that earlier releases and Go have copied from the Cluster (H-5). Many objects,
-//! such as the CAs, are written only once, so no apply would.
+//! Removes the marks of deployment tools that earlier releases and Go have copied from the Cluster (H-5), and adds those
+//! that the operator asks for (P-46). Many objects, such as the CAs, are written only once, so no apply would.
 
-use cluster_api::tracking::{is_tracking, removal};
+use cluster_api::tracking::{addition, is_tracking, removal};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
@@ -33,9 +33,23 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
         let marked = kind.observed(seen).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
         effects.extend(marked.filter_map(|it| patch(kind.id(&origin.namespace, &it.name), it)));
     }
-    // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
-    for it in seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it)) {
-        effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
+    for kind in [Kind::Secret, Kind::ConfigMap] {
+        for it in kind.observed(seen).into_iter().filter(|it| !it.deleting && is_ours(kind, it)) {
+            let patch = addition(&origin.labels, |key| !it.labels.contains_key(key));
+            effects.extend(patch.map(|patch| Effect::Patch {
+                what: kind.id(&origin.namespace, &it.name),
+                guard: Guard::Uid(it.uid.clone()),
+                patch,
+            }));
+        }
+    }
+    for it in seen.claims.iter().filter(|&it| has_any(it) && origin.has_labelled(it)) {
+        effects.extend(match origin.go {
+            // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
+            Some(_) => patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it),
+            // An apply removes only what an earlier one has set, and leaves the user's own labels.
+            None => Some(super::objects::label(seen, it)),
+        });
     }
     effects
 }
