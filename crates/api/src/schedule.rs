@@ -34,13 +34,23 @@ impl Schedule {
         let schedule: Self = text
             .parse()
             .map_err(|why: String| ValidationError::new(format!("{path}.schedule"), text, why))?;
-        let Some(name) = zone.map(str::trim).filter(|it| !it.is_empty()) else { return Ok(schedule) };
-        let error = |why: &str| ValidationError::new(format!("{path}.timeZone"), name, why);
-        let zone = time_zone(name).ok_or_else(|| error("must be an IANA time zone, such as Europe/Oslo"))?;
-        if schedule.zone.as_ref().is_some_and(|own| own.iana_name() != zone.iana_name()) {
-            return Err(error("the schedule names another time zone; remove one of them"));
+        let Some(read) = Self::read_zone(path, zone)? else { return Ok(schedule) };
+        if schedule.zone.as_ref().is_some_and(|own| own.iana_name() != read.iana_name()) {
+            let why = "the schedule names another time zone; remove one of them";
+            return Err(ValidationError::new(
+                format!("{path}.timeZone"),
+                zone.unwrap_or_default().trim(),
+                why,
+            ));
         }
-        Ok(Self { zone: Some(zone), ..schedule })
+        Ok(Self { zone: Some(read), ..schedule })
+    }
+
+    /// Reads only the field `timeZone` of the object at `path`.
+    pub(crate) fn read_zone(path: &str, zone: Option<&str>) -> Result<Option<TimeZone>, ValidationError> {
+        let Some(name) = zone.map(str::trim).filter(|it| !it.is_empty()) else { return Ok(None) };
+        let why = "must be an IANA time zone, such as Europe/Oslo";
+        time_zone(name).map(Some).ok_or_else(|| ValidationError::new(format!("{path}.timeZone"), name, why))
     }
 
     /// Its first time after this one.

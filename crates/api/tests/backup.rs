@@ -128,6 +128,28 @@ fn warnings(kind: &str, spec: &Value) -> String {
     entry.review(&object, None, api::kinds::Version::V1Beta2).warnings.concat()
 }
 
+#[test]
+fn a_wrong_time_zone_without_a_schedule_gets_only_a_warning() {
+    for (zone, is_wrong) in [("CEST", true), ("Europe/Oslo", false), ("", false)] {
+        let backup = json!({"encryptionSecretName": "k", "s3": s3(), "timeZone": zone});
+        assert_eq!(from_value::<api::backup::Backup>(backup.clone()).unwrap().errors(), []);
+        let defragmentation =
+            json!({"storage": {"etcd": {"defragJob": {"enabled": false, "timeZone": zone}}}});
+        for (kind, spec, field) in [
+            ("Cluster", json!({"backup": backup}), "spec.backup.timeZone"),
+            (
+                "K0sControlPlane",
+                json!({"backup": backup, "k0sConfigSpec": {}, "machineTemplate": {}}),
+                "spec.backup.timeZone",
+            ),
+            ("K0smotronControlPlane", defragmentation, "spec.storage.etcd.defragJob.timeZone"),
+        ] {
+            let found = warnings(kind, &spec);
+            assert_eq!(found.contains(field), is_wrong, "{kind}: {found}");
+        }
+    }
+}
+
 fn at(endpoint: &str) -> api::backup::S3 {
     from_value(with(s3(), "endpoint", &json!(endpoint))).unwrap()
 }

@@ -1,31 +1,42 @@
-//! Warnings about backups.
+//! Warnings about backups, and about schedules that are off.
 
 use serde_json::json;
 
-use crate::backup::S3;
+use crate::backup::{Backup, S3};
 use crate::defaults::BackupSource;
 use crate::snapshot::Database;
-use crate::{HostedControlPlaneSpec, K0sControlPlaneSpec};
+use crate::{HostedControlPlaneSpec, K0sControlPlaneSpec, Schedule};
 
 pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<String> {
     const SANDBOX: &str = "spec.podTemplate.spec.runtimeClassName: in a sandbox such as gVisor or Kata, snapshot Jobs may \
                            not see the locks of sqlite, and could damage it; use etcd, or take Snapshots only by hibernating";
-    let Some(backup) = &spec.backup else { return Vec::new() };
+    let job =
+        spec.etcd().and_then(|etcd| etcd.defrag_job.as_ref()).filter(|_| spec.defragmentation().is_none());
+    let of_job = job.and_then(|job| unused_zone("spec.storage.etcd.defragJob", job.time_zone.as_deref()));
+    let Some(backup) = &spec.backup else { return Vec::from_iter(of_job) };
     let source = spec.backup_source();
     let has_class = json!(spec.pod_template)["spec"]["runtimeClassName"].is_string();
     let sandbox = (has_class && source == Ok(Database::Sqlite)).then(|| SANDBOX.to_owned());
-    common(&backup.s3, source).chain(sandbox).collect()
+    common(backup, source).chain(sandbox).chain(of_job).collect()
 }
 
 pub(super) fn on_machines(spec: &K0sControlPlaneSpec) -> Vec<String> {
     const PLAIN: &str = "spec.k0sConfigSpec.k0s.spec.storage.etcd: with http:// in listen-client-urls, whoever reaches a \
                          controller can read and change all data; use https://0.0.0.0:2379";
     let plain = spec.k0s_config_spec.etcd_port_beyond_loopback("http://").map(|_| PLAIN.to_owned());
-    spec.backup.iter().flat_map(|it| common(&it.s3, spec.backup_source())).chain(plain).collect()
+    spec.backup.iter().flat_map(|it| common(it, spec.backup_source())).chain(plain).collect()
 }
 
-fn common(s3: &S3, source: BackupSource) -> impl Iterator<Item = String> {
-    source.err().map(|(_, why)| format!("spec.backup: {why}")).into_iter().chain(bucket_in_endpoint(s3))
+fn common(backup: &Backup, source: BackupSource) -> impl Iterator<Item = String> {
+    let zone = backup.time_zone.as_deref().filter(|_| backup.schedule.as_deref().is_none_or(str::is_empty));
+    let of_source = source.err().map(|(_, why)| format!("spec.backup: {why}"));
+    [of_source, bucket_in_endpoint(&backup.s3), unused_zone("spec.backup", zone)].into_iter().flatten()
+}
+
+/// Validation reads a time zone only with its schedule, because earlier releases have accepted any other.
+fn unused_zone(path: &str, zone: Option<&str>) -> Option<String> {
+    let error = Schedule::read_zone(path, zone).err()?;
+    Some(format!("{error}; correct it before you turn the schedule on"))
 }
 
 fn bucket_in_endpoint(s3: &S3) -> Option<String> {
