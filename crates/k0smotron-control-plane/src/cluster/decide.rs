@@ -61,6 +61,7 @@ use super::rules::etcd::membership::MemberStep;
 use super::rules::mode;
 use super::rules::nodes::dead;
 use super::rules::permits::{Disruption, Set, Urgency};
+use super::rules::pods::image_check::ImageCheck;
 use super::rules::pods::missing::Missing;
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{hibernation, surge};
@@ -437,6 +438,9 @@ fn wait(situation: &Situation<'_>) -> Step {
     }
     if let Some(message) = &situation.blocked {
         return wait(control_plane_up_to_date::UPGRADE_BLOCKED.name, message);
+    }
+    if let Some(message) = situation.image_check.as_ref().and_then(ImageCheck::hold) {
+        return wait("CheckingImage", &message);
     }
     if let Some(held) = &situation.held_upgrade {
         return wait(held.reason.name, &held.wait.message);

@@ -6,6 +6,7 @@ mod data;
 mod disrupt;
 mod from_go;
 mod hosting;
+mod image_check;
 mod keyring;
 mod objects;
 mod prune;
@@ -162,6 +163,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     quorum::accompany(&mut plan, situation);
     recovery::accompany(&mut plan, situation, &step);
     before::accompany(&mut plan, situation, &step);
+    image_check::accompany(&mut plan, situation, &step);
     plan.effects.extend(recovery::record_cas(situation));
     if !plan.disruptive && !seen.recovery.is_paused {
         plan.independent.extend(tracking::removals(seen));

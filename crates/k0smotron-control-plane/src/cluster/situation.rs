@@ -35,6 +35,7 @@ use super::rules::from_go::conversion::Conversion;
 use super::rules::from_go::keys;
 use super::rules::mode::Mode;
 use super::rules::permits::{Set, Urgency};
+use super::rules::pods::image_check::ImageCheck;
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{correction, hibernation, rollback, upgrade};
 use super::rules::recovery::before::HeldUpgrade;
@@ -72,6 +73,8 @@ pub struct Situation<'a> {
     pub(super) rotation: encryption::Next,
     /// Why the version of the spec is not followed.
     pub blocked: Option<String>,
+    /// The trial of the image that the spec asks for.
+    pub(super) image_check: Option<ImageCheck>,
     /// The upgrade that waits for its Snapshot.
     pub(super) held_upgrade: Option<HeldUpgrade>,
     /// The pod template of the control plane, once it can be built.
@@ -145,6 +148,7 @@ impl<'a> Situation<'a> {
             certificates,
             kubeconfig: None,
             blocked,
+            image_check: None,
             held_upgrade: None,
             template: None,
             etcd_template: None,
@@ -166,7 +170,7 @@ impl<'a> Situation<'a> {
         // Without a Ready pod no handshake is tried.
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
-        if let Err(error) = situation.choose_templates().and_then(|()| situation.hold_for_snapshot()) {
+        if let Err(error) = situation.choose_templates().and_then(|()| situation.hold_until_prepared()) {
             if seen.followed.is_current() {
                 return Err(vec![error]);
             }

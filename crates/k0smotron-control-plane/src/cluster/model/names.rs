@@ -79,6 +79,11 @@ impl Names {
         set(&format!("kmc-{}", self.cluster))
     }
 
+    /// How the names of the pods begin that try a new image.
+    pub(crate) fn image_check(&self) -> String {
+        format!("{}-image", self.control_plane())
+    }
+
     /// The StatefulSet of etcd.
     pub fn etcd(&self) -> String {
         set(&format!("kmc-{}-etcd", self.cluster))

@@ -6,7 +6,10 @@ use reconcile::Reads;
 use super::Reader;
 use crate::cluster::decide;
 use crate::cluster::model::observed::{MissingPods, Observed};
+use crate::cluster::rules::pods::image_check::State;
 use crate::cluster::rules::pods::missing;
+use crate::cluster::rules::spec::accepted;
+use crate::cluster::situation::Situation;
 
 impl Reader<'_> {
     pub(super) async fn try_missing_pods(&self, seen: &Observed) -> Option<MissingPods> {
@@ -26,6 +29,14 @@ impl Reader<'_> {
         }
         self.remember(|memory| memory.missing_pods = Some(state.clone()));
         Some(state)
+    }
+
+    /// Whether the pod that should try a new image would be refused, so that waiting for it is in vain (H-142).
+    pub(super) async fn refuses_image_check(&self, seen: &Observed) -> bool {
+        let check = accepted::is_changing(seen).then(|| Situation::of(seen).ok()?.image_check).flatten();
+        let Some(check) = check.filter(|it| it.state == State::Due) else { return false };
+        let answer = self.reconcile.refusal_of_creation(&check.pod).await;
+        answer.is_ok_and(|refusal| refusal.is_some_and(|status| super::trial::is_refusal(&status)))
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.

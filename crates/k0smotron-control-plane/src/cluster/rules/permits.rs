@@ -69,6 +69,8 @@ pub enum Blocker {
     AnyPvcDeleted,
     UpgradeBlocked,
     EtcdUpgradeBlocked,
+    /// The image of the new template is being tried, or has failed that.
+    ImageUnproven,
     /// The new template would begin a minor upgrade, and the Snapshot before that is not stored.
     SnapshotMissing(Set),
     /// The cluster is meant to have no pods.
@@ -107,6 +109,7 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::AnyPvcDeleted,
     Blocker::UpgradeBlocked,
     Blocker::EtcdUpgradeBlocked,
+    Blocker::ImageUnproven,
     Blocker::SnapshotMissing(Set::ControlPlane),
     Blocker::SnapshotMissing(Set::Etcd),
     Blocker::Down,
@@ -144,6 +147,7 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
             CertificatesIncomplete,
             Down,
             UpgradeBlocked,
+            ImageUnproven,
             SnapshotMissing(set),
             KeysUnusable,
             DataSourceMissing,

@@ -1,21 +1,31 @@
-//! The pod templates while an upgrade waits for its Snapshot.
+//! The pod templates while a change waits for the trial of its image, or for its Snapshot.
 
 use cluster_api::ValidationError;
 
 use super::Situation;
 use crate::cluster::rules::from_go::conversion::Conversion;
 use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::pods::image_check::{self, State};
 use crate::cluster::rules::recovery::before;
 
 impl Situation<'_> {
-    /// If the chosen templates would begin such an upgrade, chooses them again with its blocker.
-    pub(super) fn hold_for_snapshot(&mut self) -> Result<(), ValidationError> {
-        let chosen = [(Set::ControlPlane, self.template.as_ref()), (Set::Etcd, self.etcd_template.as_ref())];
-        self.held_upgrade = before::upgrade(self.seen, chosen);
-        if self.held_upgrade.is_none() {
-            return Ok(());
+    /// If the chosen templates would begin such a change, chooses them again with its blocker. The image comes first, or
+    /// the Snapshot would grow old while the image is missing.
+    pub(super) fn hold_until_prepared(&mut self) -> Result<(), ValidationError> {
+        self.image_check = self.template.as_ref().and_then(|it| image_check::of(self.seen, &self.wanted, it));
+        if !self.image_is_unproven() {
+            let chosen =
+                [(Set::ControlPlane, self.template.as_ref()), (Set::Etcd, self.etcd_template.as_ref())];
+            self.held_upgrade = before::upgrade(self.seen, chosen);
+            if self.held_upgrade.is_none() {
+                return Ok(());
+            }
         }
         self.conversion = Conversion::Done;
         self.choose_templates()
+    }
+
+    pub(super) fn image_is_unproven(&self) -> bool {
+        self.image_check.as_ref().is_some_and(|check| check.state != State::Over)
     }
 }

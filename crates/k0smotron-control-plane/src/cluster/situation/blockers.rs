@@ -41,6 +41,7 @@ impl Situation<'_> {
             Blocker::EtcdUpgradeBlocked => {
                 self.blocked.is_some() && upgrade::blocked_etcd(seen, &self.wanted).is_some()
             }
+            Blocker::ImageUnproven => self.image_is_unproven(),
             Blocker::SnapshotMissing(set) => {
                 self.held_upgrade.as_ref().is_some_and(|it| it.sets.contains(&set))
             }

@@ -19,7 +19,6 @@ use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::{FollowedSpec, Observed, count};
 use crate::cluster::model::routes::Obstacle;
-use crate::cluster::model::unpacked;
 use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::{Exposure, chosen_agent_port};
 use crate::cluster::rules::address::{published, routing};
@@ -27,6 +26,7 @@ use crate::cluster::rules::from_go::{conversion, keys};
 use crate::cluster::rules::mode::{self, Cause, Mode};
 use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::permits::{Blocker, Disruption, Urgency};
+use crate::cluster::rules::pods::image_check::{self, State};
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::pods::{hibernation, rollback};
 use crate::cluster::rules::spec::{accepted, dynamic_config, preview, validation};
@@ -174,7 +174,7 @@ fn functional(seen: &Observed) -> Condition {
     let message = seen
         .pod_refusal()
         .or_else(|| Some(dead::problem(seen)?.1))
-        .or_else(|| Some(pod_problem(&seen.pods)? + unpacked::remedy(&seen.origin, &seen.pods)))
+        .or_else(|| Some(pod_problem(&seen.pods)? + &image_check::remedy(seen)))
         .or_else(|| pod_problem(&seen.etcd_pods))
         .unwrap_or_else(|| "no replica is Ready yet".to_owned());
     Condition::new(functional::TYPE, false, functional::NO_READY_REPLICAS, message)
@@ -287,6 +287,15 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if let Some(message) = &situation.blocked {
         return Condition::new(up_to_date::TYPE, false, up_to_date::UPGRADE_BLOCKED, message.clone());
     }
+    if let Some(check) = &situation.image_check
+        && let Some(message) = check.hold()
+    {
+        let reason = match check.state {
+            State::Failed(_) => up_to_date::ROLLOUT_STALLED,
+            _ => up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE,
+        };
+        return Condition::new(up_to_date::TYPE, false, reason, message);
+    }
     if let Some(held) = &situation.held_upgrade {
         return Condition::new(up_to_date::TYPE, false, held.reason, &held.wait.message);
     }
@@ -299,7 +308,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if let Some(message) =
         rollouts.iter().flatten().rev().find_map(Rollout::stalled).or_else(|| rollback::problem(seen))
     {
-        let message = message + unpacked::remedy(&seen.origin, &seen.pods) + rollback::remedy(seen);
+        let message = message + &image_check::remedy(seen) + rollback::remedy(seen);
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(health::Halt::Regression(message)) = situation.halt() {

@@ -44,7 +44,9 @@ fn put<F>(all: &mut Vec<Seen<F>>, object: Seen<F>) {
 impl World {
     pub fn carry_out(&mut self, effect: &Effect<Action>, seen: &Observed) -> bool {
         let (kind, has_changed) = match effect {
-            _ if self.carry_out_for_survivor(effect) => ("Pod", true),
+            _ if self.carry_out_for_image_check(effect) || self.carry_out_for_survivor(effect) => {
+                ("Pod", true)
+            }
             Effect::AddFinalizer => ("", !std::mem::replace(&mut self.api.has_finalizer, true)),
             Effect::RemoveFinalizer => ("", std::mem::take(&mut self.api.has_finalizer)),
             Effect::Apply(object) => (kind(object), self.apply(object)),
@@ -78,6 +80,22 @@ impl World {
             .stale
             .take_if(|_| has_changed && ["Pod", "PersistentVolumeClaim", "Snapshot"].contains(&kind));
         has_changed
+    }
+
+    /// The pod that tries an image succeeds at once.
+    fn carry_out_for_image_check(&mut self, effect: &Effect<Action>) -> bool {
+        match effect {
+            Effect::Create(pod) if pod.name_any().starts_with(&self.api.names().image_check()) => {
+                let fact = facts::PodFact { last_attempt: Some(self.api.now), ..facts::PodFact::default() };
+                let pod = named(&self.api, &pod.name_any(), fact);
+                self.api.placement.image_check.pods.push(pod);
+                true
+            }
+            Effect::Delete { uid, .. } => {
+                self.api.placement.image_check.pods.extract_if(.., |it| it.uid == *uid).count() > 0
+            }
+            _ => false,
+        }
     }
 
     fn apply(&mut self, object: &DynamicObject) -> bool {

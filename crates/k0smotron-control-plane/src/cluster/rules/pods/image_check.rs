@@ -1,0 +1,124 @@
+//! A new image is tried before any pod ends for it (H-141, H-142).
+//!
+//! Users build the recommended image themselves, for each version, so it may lack a tag or the launcher. A database in the
+//! pod allows no second replica that would show that, and a namespace that enforces `restricted` admits no rollback.
+
+use api::Image;
+use jiff::{SignedDuration, Timestamp};
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+
+use super::rollback;
+use crate::cluster::model::facts::{PodFact, Seen, main_container};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::unpacked;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::template::Template;
+use crate::cluster::objects::{image_check, restricted};
+
+/// The check that a new template needs.
+pub struct ImageCheck {
+    /// The pod that does it.
+    pub pod: DynamicObject,
+    pub state: State,
+}
+
+/// How far it is.
+#[derive(Debug, PartialEq, Eq)]
+pub enum State {
+    /// The pod is to be created.
+    Due,
+    /// The pod has time until then.
+    Running(Timestamp),
+    /// Cause and remedy.
+    Failed(String),
+    /// It has passed, or cannot be made. The pod stays until the template is applied, which may wait for a Snapshot.
+    Over,
+}
+
+/// The check of this template for the control plane, if it needs one.
+pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<ImageCheck> {
+    let live =
+        seen.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
+    let image = main_container(&template.body["spec"])["image"].as_str()?;
+    let is_restricted = seen.spec.is_restricted();
+    let is_untried =
+        live.fact.image().as_deref() != Some(image) || (is_restricted && !restricted::is_in(live));
+    if !is_untried || !is_own_build(seen, image) {
+        return None;
+    }
+    let serving = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
+    let node = serving.filter_map(|pod| pod.fact.node.as_deref()).min();
+    let pod = image_check::pod(wanted, &template.body, &live.fact, node);
+    let facts = &seen.placement.image_check;
+    // A check that has begun outlasts the serving pod, whose successor must still get the former template.
+    let state = match facts.pods.iter().find(|it| it.name == pod.name_any()) {
+        Some(found) => state_of(seen, found),
+        None if facts.is_refused => State::Over,
+        None => node.map(|_| State::Due)?,
+    };
+    Some(ImageCheck { pod, state })
+}
+
+/// Whether the image is the recommended one, or must be like it.
+fn is_own_build(seen: &Observed, image: &str) -> bool {
+    let known = [seen.origin.unpacked_image(), seen.operator.unpacked_k0s_image.as_deref()];
+    seen.spec.is_restricted() || known.contains(&Some(Image::of(image).name))
+}
+
+fn state_of(seen: &Observed, pod: &Seen<PodFact>) -> State {
+    let Seen { name, fact, .. } = pod;
+    let retry = format!("; remove the cause, and delete pod {name} to try again");
+    let patience = SignedDuration::from_secs(seen.spec.progress_deadline_seconds().into());
+    let deadline = pod.created.unwrap_or(seen.now) + patience;
+    let cause = match fact.cause().filter(|_| fact.lacks_image() || fact.has_exited()) {
+        Some(cause) => format!("{cause}{}", remedy_of_own_build(seen, pod).unwrap_or(retry)),
+        None if fact.last_attempt.is_some() => return State::Over,
+        None if seen.now < deadline => return State::Running(deadline),
+        // Only clusters that have asked for the launcher wait for a check that has no result.
+        None if !seen.spec.is_restricted() => return State::Over,
+        None => format!("{}{retry}", fact.cause().unwrap_or("it has not finished in time")),
+    };
+    State::Failed(format!(
+        "no pod restarts, because the trial of the image {} has failed: {cause}",
+        fact.image
+    ))
+}
+
+impl ImageCheck {
+    /// Why the pods keep their templates, if they do.
+    pub fn hold(&self) -> Option<String> {
+        match &self.state {
+            State::Due | State::Running(_) => {
+                Some(format!("pod {} tries the new image before any pod restarts", self.pod.name_any()))
+            }
+            State::Failed(message) => Some(message.clone()),
+            State::Over => None,
+        }
+    }
+}
+
+/// What to append to the problem of a control plane pod, if its image is the cause.
+pub fn remedy(seen: &Observed) -> String {
+    seen.pods.iter().find_map(|pod| remedy_of_own_build(seen, pod)).unwrap_or_default()
+}
+
+fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
+    const NOT_FOUND: &str = "(exit code 127)";
+    let (image, launcher) = (&pod.fact.image, restricted::LAUNCHER);
+    if pod.fact.cause().is_some_and(|cause| cause.contains(NOT_FOUND) && cause.contains(launcher)) {
+        // Nodes do not pull a tag again that they have.
+        return Some(format!(
+            "; the image lacks {launcher}, which spec.podSecurity: Restricted needs; build images/k0s of this release \
+             under a new repository name, and set spec.image to that"
+        ));
+    }
+    // The official image, which that remedy offers, has no launcher.
+    let of_manager = unpacked::remedy(&seen.origin, std::slice::from_ref(pod));
+    if !of_manager.is_empty() && !seen.spec.is_restricted() {
+        return Some(of_manager.to_owned());
+    }
+    let is_of_sidecar = pod.fact.cause()?.contains(" (container ");
+    (pod.fact.lacks_image() && !is_of_sidecar && is_own_build(seen, image))
+        .then(|| format!("; build images/k0s for this version of k0s, and publish it as {image}"))
+}

@@ -1,0 +1,161 @@
+//! A new image is tried before any pod ends for it (H-141, H-142).
+
+use kube::api::DynamicObject;
+use reconcile::Effect;
+use serde_json::{Value, json};
+
+use super::settled::{condition, later, settled};
+use super::world::{effects, kind, named, reconciled, running, wanted, with_spec};
+use crate::cluster::model::facts;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+use crate::cluster::rules::storage::claims;
+
+const SQLITE: &str = "storage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {spec: {resources: {requests: {storage: 1Gi}}}}}";
+const ETCD: &str = "replicas: 1";
+const NOW: &str = "version: v1.36.3+k0s.2\nimage: own/k0s";
+const UPDATE: &str = "version: v1.36.4+k0s.0\nimage: own/k0s";
+const SWITCH: &str = "version: v1.36.3+k0s.2\nimage: own/k0s\npodSecurity: Restricted";
+const NO_TAG: &str = "; build images/k0s for this version of k0s, and publish it as own/k0s:v1.36.";
+const NO_LAUNCHER: &str = "k0s-launcher: not found; the image lacks k0s-launcher, which spec.podSecurity";
+
+/// A serving cluster with the recommended image, whose spec has just changed.
+fn asked_for(storage: &str, change: &str) -> Observed {
+    let mut seen = settled(&format!("{NOW}\n{storage}"));
+    if storage == SQLITE {
+        let bound = facts::ClaimFact { phase: "Bound".into(), volume: "data".into(), ..Default::default() };
+        seen.claims.push(named(&seen, &claims::first_with_data(&wanted(&seen)), bound));
+    }
+    seen.operator.unpacked_k0s_image = Some("own/k0s".into());
+    seen.pods[0].fact.node = Some("node".into());
+    seen.spec = with_spec(&format!("{change}\n{storage}")).spec;
+    seen
+}
+
+fn created(seen: &Observed) -> Option<DynamicObject> {
+    plan(seen).all_effects().find_map(|effect| match effect {
+        Effect::Create(pod) if kind(pod) == "Pod" => Some((**pod).clone()),
+        _ => None,
+    })
+}
+
+/// The pod of the check exists, and the kubelet reports this state of its container.
+fn reported(mut seen: Observed, state: &Value) -> Observed {
+    seen.placement.image_check.pods.clear();
+    let mut pod = created(&seen).unwrap();
+    pod.data["status"] = json!({"containerStatuses": [{"name": "controller", "state": state}]});
+    let name = pod.metadata.name.clone().unwrap();
+    seen.placement.image_check.pods = vec![named(&seen, &name, facts::pod(pod).unwrap())];
+    seen
+}
+
+fn waiting(reason: &str) -> Value {
+    json!({"waiting": {"reason": reason}})
+}
+
+fn ended(code: i32) -> Value {
+    let (reason, message) =
+        if code == 0 { ("Completed", "") } else { ("Error", "sh: k0s-launcher: not found") };
+    json!({"terminated": {"exitCode": code, "reason": reason, "message": message, "startedAt": "2026-06-01T12:00:00Z"}})
+}
+
+/// Whether both StatefulSets keep their templates and all their pods.
+fn stays(seen: &Observed) -> bool {
+    let sets = |seen: &Observed| {
+        seen.sets().map(|it| (it.fact.template.clone(), it.fact.replicas)).collect::<Vec<_>>()
+    };
+    let ends_pod = |effect: &String| effect.starts_with("delete Pod") && !effect.contains("-image-");
+    sets(&reconciled(seen.clone())) == sets(seen) && !effects(&plan(seen)).iter().any(ends_pod)
+}
+
+fn up_to_date(seen: &Observed) -> (String, String) {
+    let found = condition(&plan(seen), "ControlPlaneUpToDate").clone();
+    (found.reason, found.message)
+}
+
+#[test]
+fn h141_a_missing_tag_or_launcher_is_reported_and_ends_no_pod() {
+    for storage in [SQLITE, ETCD] {
+        for (change, state, remedy) in [
+            (UPDATE, waiting("ErrImagePull"), NO_TAG),
+            (SWITCH, waiting("ImagePullBackOff"), NO_TAG),
+            (SWITCH, ended(127), NO_LAUNCHER),
+            (SWITCH, ended(125), "; remove the cause, and delete pod kmc-one-image-"),
+        ] {
+            let seen = asked_for(storage, change);
+            assert!(
+                stays(&seen) && stays(&reported(seen.clone(), &waiting("ContainerCreating"))),
+                "{change}"
+            );
+            assert_eq!(up_to_date(&seen).0, "NotAllReplicasUpToDate");
+            let mut seen = later(reported(seen, &state), 3600);
+            let (reason, message) = up_to_date(&seen);
+            assert!(reason == "RolloutStalled" && message.contains(remedy), "{reason}: {message}");
+            assert!(stays(&seen) && created(&seen).is_none(), "{change}");
+            seen.pods.clear();
+            assert!(stays(&seen), "an evicted pod must return as it was");
+        }
+    }
+}
+
+#[test]
+fn h141_a_change_follows_its_check_and_the_pod_of_that_is_removed() {
+    for (storage, change) in [(SQLITE, UPDATE), (SQLITE, SWITCH), (ETCD, UPDATE), (ETCD, SWITCH)] {
+        let seen = reported(asked_for(storage, change), &ended(0));
+        let removal = format!("delete Pod {}", seen.placement.image_check.pods[0].name);
+        assert!(!stays(&seen) && !effects(&plan(&seen)).contains(&removal), "{change}");
+        let seen = running(reconciled(seen));
+        assert!(effects(&plan(&seen)).contains(&removal) && created(&seen).is_none(), "{change}");
+    }
+}
+
+#[test]
+fn h141_a_result_counts_only_for_its_own_image_and_a_revert_ends_the_check() {
+    let mut seen = reported(asked_for(SQLITE, UPDATE), &ended(0));
+    let removal = format!("delete Pod {}", seen.placement.image_check.pods[0].name);
+    for (change, is_checked) in [(SWITCH, true), (&UPDATE.replace(".4+", ".5+"), true), (NOW, false)] {
+        seen.spec = with_spec(&format!("{change}\n{SQLITE}")).spec;
+        assert!(stays(&seen) && effects(&plan(&seen)).contains(&removal), "{change}");
+        assert_eq!(created(&seen).is_some(), is_checked, "{change}");
+    }
+}
+
+#[test]
+fn h141_the_pod_is_restricted_has_the_new_pull_secrets_and_gets_no_requests_or_data() {
+    let secrets = "podTemplate: {spec: {imagePullSecrets: [{name: login}]}}";
+    let seen = asked_for(SQLITE, &format!("{SWITCH}\n{secrets}"));
+    let pod = created(&seen).unwrap();
+    let (spec, labels) = (&pod.data["spec"], pod.metadata.labels.as_ref().unwrap());
+    assert_eq!((&spec["nodeName"], &spec["volumes"]), (&json!("node"), &Value::Null));
+    assert_eq!(spec["imagePullSecrets"], json!([{"name": "login"}]));
+    assert_eq!(spec["securityContext"]["runAsNonRoot"], true);
+    assert_eq!(spec["containers"][0]["securityContext"]["capabilities"], json!({"drop": ["ALL"]}));
+    assert_eq!(spec["containers"][0]["command"][2], "exec k0s-launcher true");
+    assert!(seen.origin.control_plane_selector().keys().any(|key| !labels.contains_key(key)));
+}
+
+#[test]
+fn h142_a_check_that_cannot_be_made_blocks_no_update_that_worked_without_it() {
+    let mut refused = asked_for(SQLITE, UPDATE);
+    refused.placement.image_check.is_refused = true;
+    let mut not_serving = asked_for(SQLITE, UPDATE);
+    not_serving.pods[0].fact.ready_since = None;
+    let mut other_image = asked_for(SQLITE, UPDATE);
+    other_image.operator.unpacked_k0s_image = None;
+    let hanging = |change| later(reported(asked_for(SQLITE, change), &waiting("ContainerCreating")), 3600);
+    for (case, seen) in [refused, not_serving, other_image, hanging(UPDATE)].iter().enumerate() {
+        assert!(!stays(seen) && created(seen).is_none(), "{case}: {:?}", effects(&plan(seen)));
+    }
+    assert!(stays(&hanging(SWITCH)) && up_to_date(&hanging(SWITCH)).1.contains("has not finished in time"));
+}
+
+#[test]
+fn h141_a_new_cluster_gets_the_same_remedies() {
+    for (state, remedy) in [(waiting("ErrImagePull"), NO_TAG), (ended(127), NO_LAUNCHER)] {
+        let failed = reported(asked_for(ETCD, SWITCH), &state).placement.image_check.pods.remove(0).fact;
+        let mut seen = settled(&format!("{SWITCH}\n{ETCD}"));
+        seen.pods[0].fact = facts::PodFact { revision: seen.pods[0].fact.revision.clone(), ..failed };
+        let message = condition(&plan(&seen), "ControlPlaneFunctional").message.clone();
+        assert!(message.contains(remedy) && !message.contains("docker.io"), "{message}");
+    }
+}
