@@ -60,6 +60,9 @@ pub struct Args {
     /// Number of Nodes in the phase load
     #[arg(long, default_value_t = 250, value_parser = count(objects::MOST_NODES), requires = "kamaji")]
     nodes: usize,
+    /// Requests per second in the phase load. They must leave CPU free, or queues grow
+    #[arg(long, default_value_t = 48, value_parser = clap::value_parser!(u32).range(1..=10_000), requires = "kamaji")]
+    rate: u32,
     /// Seconds for which the phase load measures requests
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(5..=3600), requires = "kamaji")]
     load_seconds: u64,
@@ -81,12 +84,12 @@ pub async fn run(args: Args) -> Result<()> {
     }
     let settle = Duration::from_secs(args.settle);
     if args.comparison.kamaji {
-        let Args { phases, storage, at_once, nodes, .. } = args;
+        let Args { phases, storage, at_once, nodes, rate, .. } = args;
         let [clusters] = args.clusters[..] else {
             bail!("--clusters is {:?}; give --kamaji one number", args.clusters)
         };
         let load = Duration::from_secs(args.load_seconds);
-        let plan = Plan { phases, storage, clusters, at_once, settle, nodes, load };
+        let plan = Plan { phases, storage, clusters, at_once, settle, nodes, rate, load };
         return Box::pin(kamaji::compare(&args.bed, &args.comparison, &plan)).await;
     }
     let (_, k0s) = args.bed.programs()?;

@@ -66,6 +66,8 @@ pub struct Plan {
     pub at_once: usize,
     pub settle: Duration,
     pub nodes: usize,
+    /// Requests per second.
+    pub rate: u32,
     /// How long requests are measured.
     pub load: Duration,
 }
@@ -74,7 +76,7 @@ impl Plan {
     /// Measures only the time until the API answers.
     pub fn starts(clusters: usize, storage: Storage) -> Self {
         let (settle, load) = (Duration::ZERO, Duration::ZERO);
-        Self { phases: vec![Phase::Start], storage, clusters, at_once: 1, settle, nodes: 0, load }
+        Self { phases: vec![Phase::Start], storage, clusters, at_once: 1, settle, nodes: 0, rate: 0, load }
     }
 
     /// The measurements. Kamaji's etcd outlives its clusters, so it is idle before it has seen any load.
@@ -152,8 +154,14 @@ async fn step(
     if matches!(phase, Phase::Load | Phase::EqualLoad) {
         let name = side.name("filled");
         start::measure(bed, side, &name).await?;
-        results.load.insert(side, load::measure(bed, side, &name, plan).await?);
+        let load = load::measure(bed, side, &name, plan).await?;
+        let is_sound = load.is_sound();
+        results.load.insert(side, load);
         print(&report::load(&results.load, plan));
+        ensure!(
+            is_sound,
+            "requests have failed or containers have restarted; use idle cores, or a lower --rate"
+        );
         return Ok(());
     }
     let names: Vec<_> = (1..=plan.clusters).map(|number| side.name(number)).collect();

@@ -9,6 +9,8 @@ use e2e::k0s::K0s;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use kube::{Api, Client, ResourceExt as _};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use serde_json::{Value, json};
 use testbed::{Cluster, timeout};
 
@@ -17,6 +19,7 @@ use super::images::{Images, MARK};
 use super::side::Side;
 use super::{manager, store};
 use crate::bed_args::BedArgs;
+use crate::density::pod::Running;
 use crate::ready::bed::NAMESPACE;
 use crate::scale::Storage;
 
@@ -122,12 +125,19 @@ impl Bed {
         self.end_pods(NAMESPACE).await
     }
 
-    /// Spares the half minute that control planes take to stop.
+    /// Spares the minute that control planes take to stop.
     async fn end_pods(&self, namespace: &str) -> Result<()> {
         retry(async || {
             let kinds = "deployments,replicasets,statefulsets,pods,persistentvolumeclaims";
             self.kubectl(&format!("delete {kinds} --all -n {namespace} --grace-period=1 --wait=false"))?;
-            ensure!(self.pods(namespace).await?.is_empty(), "the pods in {namespace} do not end");
+            let pods = self.pods(namespace).await?;
+            // The kubelet keeps the first grace period that it sees, which may be that of the garbage collector.
+            let deleted = pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_some());
+            for process in deleted.filter_map(|pod| Running::of(pod).ok()?.processes().ok()).flatten() {
+                // It may have ended meanwhile.
+                let _ = kill(Pid::from_raw(process.pid), Signal::SIGKILL);
+            }
+            ensure!(pods.is_empty(), "the pods in {namespace} do not end");
             Ok(())
         })
         .await

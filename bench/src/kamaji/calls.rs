@@ -1,4 +1,4 @@
-//! The requests that load a filled cluster. They depend only on its size, so both sides get the same ones.
+//! The requests that load a filled cluster. They depend only on its size and the rate, so both sides get the same ones.
 
 use std::time::Duration;
 
@@ -8,8 +8,6 @@ use testbed::dice::Dice;
 
 use crate::density::objects::{NAMESPACE, PODS, SETTING_SIZE, SETTINGS, node_name};
 
-/// Requests per second. With 250 Nodes they leave a part of two cores free, so that no queue grows.
-pub const RATE: u32 = 64;
 const SEED: u64 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,7 +41,7 @@ impl Call {
 }
 
 /// Five of eight are writes. Each has a new value, because the API server would not store the old one again.
-pub fn all(nodes: usize) -> impl Iterator<Item = Call> {
+pub fn all(nodes: usize, rate: u32) -> impl Iterator<Item = Call> {
     let mut dice = Dice::new(SEED, 0);
     let mut roll = move |below: usize| usize::try_from(dice.roll(below as u64)).unwrap_or_default();
     (0_u32..).map(move |number| {
@@ -65,7 +63,7 @@ pub fn all(nodes: usize) -> impl Iterator<Item = Call> {
             6 => (format!("/api/v1/pods?fieldSelector=spec.nodeName%3D{}", node_name(node)), None),
             _ => (format!("{base}/configmaps?limit=20"), None),
         };
-        Call { at: Duration::from_secs(number.into()) / RATE, path, patch: change }
+        Call { at: Duration::from_secs(number.into()) / rate, path, patch: change }
     })
 }
 
@@ -77,12 +75,12 @@ mod tests {
 
     #[test]
     fn a_minute_is_the_same_each_time_and_has_enough_of_both_kinds_for_a_99th_percentile() {
-        let minute = || all(250).take_while(|it| it.at < Duration::from_mins(1)).collect::<Vec<_>>();
+        let minute = || all(250, 48).take_while(|it| it.at < Duration::from_mins(1)).collect::<Vec<_>>();
         let calls = minute();
         assert_eq!(calls, minute());
-        assert_eq!(calls.len(), 60 * RATE as usize);
+        assert_eq!(calls.len(), 60 * 48);
         let writes: Vec<_> = calls.iter().filter_map(|it| Some(it.patch.as_ref()?.to_string())).collect();
-        assert!(writes.len() > 2000 && calls.len() - writes.len() > 1300, "{}", writes.len());
+        assert!(writes.len() > 1700 && calls.len() - writes.len() > 1000, "{}", writes.len());
         assert_eq!(writes.iter().collect::<BTreeSet<_>>().len(), writes.len());
     }
 }

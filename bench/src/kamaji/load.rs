@@ -51,6 +51,11 @@ pub struct Load {
 }
 
 impl Load {
+    /// Whether the figures are those of a cluster that worked. Otherwise one side's outage would flatter the other.
+    pub fn is_sound(&self) -> bool {
+        self.failed == 0 && self.samples.iter().all(|pod| pod.restarts == 0)
+    }
+
     pub fn latency(&self, kind: Kind, percent: f64) -> f64 {
         self.latencies.get(&kind).map_or(f64::NAN, |all| percentile(all, percent))
     }
@@ -126,7 +131,7 @@ async fn ensure_daemons_have_pods(client: &Client, nodes: usize) -> Result<()> {
 /// Returns the latencies of the requests that count.
 async fn send_all(client: &Client, plan: &Plan) -> Result<Vec<(Kind, Result<Duration>)>> {
     let (start, mut tasks) = (Instant::now(), JoinSet::new());
-    for call in calls::all(plan.nodes).take_while(|it| it.at < WARM_UP + plan.load) {
+    for call in calls::all(plan.nodes, plan.rate).take_while(|it| it.at < WARM_UP + plan.load) {
         let (due, client) = (start + call.at, client.clone());
         tokio::time::sleep_until(due).await;
         tasks.spawn(async move {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::calls::{Kind, RATE};
+use super::calls::Kind;
 use super::idle::Idle;
 use super::load::Load;
 use super::side::Side;
@@ -102,7 +102,9 @@ pub fn idle(all: &BTreeMap<Side, Idle>, plan: &Plan) -> String {
 
     let head = "PSS per cluster, MiB: anonymous + files".to_owned();
     let mut profile = Table::new([head].into_iter().chain(all.keys().map(Side::to_string)));
-    for name in all.values().flat_map(|it| it.collectors.keys()).collect::<BTreeSet<_>>() {
+    // Shells and the like would read 0 + 0.
+    let large = all.values().flat_map(Idle::pods).flat_map(|pod| &pod.processes).filter(|it| it.pss() >= 1.0);
+    for name in large.map(|it| program(&it.name)).collect::<BTreeSet<_>>() {
         let describe = |idle: &Idle| {
             let mean = |part: fn(&Process) -> f64| {
                 idle.per_cluster(|pod| pod.sum(|it| if program(&it.name) == name { part(it) } else { 0.0 }))
@@ -118,7 +120,8 @@ pub fn idle(all: &BTreeMap<Side, Idle>, plan: &Plan) -> String {
 
 /// Latency and CPU under load, and the CPU of each program.
 pub fn load(all: &BTreeMap<Side, Load>, plan: &Plan) -> String {
-    let mut table = Sides::new(&format!("{} Nodes, {RATE} requests/s for {:?}", plan.nodes, plan.load), all);
+    let mut table =
+        Sides::new(&format!("{} Nodes, {} requests/s for {:?}", plan.nodes, plan.rate, plan.load), all);
     table.row("Pods", 0, |it| as_f64(it.pods));
     table.row("filling, s", 0, |it| it.filling);
     for (kind, what) in [(Kind::Write, "writes"), (Kind::List, "lists")] {
@@ -151,13 +154,15 @@ pub fn targets(results: &Results) -> String {
         [Side::Ours, Side::Kamaji, Side::Equal].map(|side| all.get(&side).map_or(f64::NAN, &figure))
     }
     let Results { starts, idle, load } = results;
+    let under_load =
+        |figure: fn(&Load) -> f64| by_side(load, |it| if it.is_sound() { figure(it) } else { f64::NAN });
     let mut table = Table::new(["", "ours", "Kamaji", "ratio", "target", "", "ours, GOGC=100", "ratio"]);
     for (what, target, [ours, theirs, equal]) in [
         ("PSS of an idle control plane with its database, MiB", MEMORY, by_side(idle, Idle::pss)),
         ("until the API answers, median s", TIME, by_side(starts, |it| middle(it, |it| Some(it.answers)))),
-        ("writes, 99th percentile, ms", UNDER_LOAD, by_side(load, |it| it.latency(Kind::Write, 99.0))),
-        ("lists, 99th percentile, ms", UNDER_LOAD, by_side(load, |it| it.latency(Kind::List, 99.0))),
-        ("CPU under load, m", UNDER_LOAD, by_side(load, |it| it.sum(|pod| pod.cpu) * 1000.0)),
+        ("writes, 99th percentile, ms", UNDER_LOAD, under_load(|it| it.latency(Kind::Write, 99.0))),
+        ("lists, 99th percentile, ms", UNDER_LOAD, under_load(|it| it.latency(Kind::List, 99.0))),
+        ("CPU under load, m", UNDER_LOAD, under_load(|it| it.sum(|pod| pod.cpu) * 1000.0)),
         ("the manager's resident memory, MiB", MANAGER, by_side(idle, |it| it.manager.rss)),
     ] {
         let verdict = match ours / theirs {
@@ -198,6 +203,20 @@ mod tests {
         let theirs = Idle { clusters: vec![vec![pod(250.0)]; 2], store: Some(pod(100.0)), ..Idle::default() };
         results.idle.insert(Side::Kamaji, theirs);
         assert_eq!(cells(&targets(&results), "PSS")[..5], ["330.0", "300.0", "1.10", "1.00", "missed"]);
+    }
+
+    #[test]
+    fn no_target_is_met_by_an_outage_of_kamaji() {
+        let load = |latency, failed| Load {
+            latencies: [(Kind::Write, vec![latency])].into(),
+            failed,
+            ..Load::default()
+        };
+        let verdict = |failed| {
+            let load = [(Side::Ours, load(10.0, 0)), (Side::Kamaji, load(900.0, failed))].into();
+            cells(&targets(&Results { load, ..Results::default() }), "writes").remove(4)
+        };
+        assert_eq!([0, 1].map(verdict), ["met", "not measured"]);
     }
 
     #[test]
