@@ -56,11 +56,12 @@ jobs:
     - run: |
         sudo apt-get update && sudo apt-get install --yes --no-remove buildah
         sudo buildah build --build-arg "K0S_IMAGE=$OFFICIAL:$TAG" --tag "oci-archive:$ARCHIVE" \
+          --build-arg "$(sed -n 's/^ARG BUILDER=/BUILDER=/p' Dockerfile)" \
           --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" images/k0s
-    - name: Check that the binaries in the archive have the time of k0s, which would copy them otherwise
+    - name: Check that the binaries in the archive have the time of k0s, which would copy them otherwise, and that any user can launch it
       run: |
         container=$(sudo buildah from --quiet "oci-archive:$ARCHIVE")
-        sudo buildah run "$container" sh -ec 'k0s version; stat -c %y /usr/local/bin/k0s /usr/local/lib/k0s/*' | tee found
+        sudo buildah run --user 54321 "$container" k0s-launcher sh -ec 'k0s version; stat -c %y /usr/local/bin/k0s /usr/local/lib/k0s/*' | tee found
         test "$(head -n 1 found)" = "${TAG/-k0s/+k0s}"
         test "$(sed 1d found | sort -u | wc -l)" = 1
     - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -21,6 +21,8 @@ const UID: u32 = 54321;
 const KIND: &str = "sigs.k8s.io/kind@v0.33.0";
 /// Docker pushes to localhost without TLS.
 pub const REGISTRY: &str = "localhost:5000";
+/// In place of the repository of the official k0s image.
+const OFFICIAL: &str = "testbed.local/official-k0s";
 
 pub struct Developer {
     engine: Engine,
@@ -44,7 +46,6 @@ impl Developer {
         let origin = std::env::var_os("K0SMOTRON_CLONE_URL").unwrap_or_else(|| repo::root().into());
         output(Command::new("git").args(["clone", "--no-local"]).arg(origin).arg(home.join("clone")))?;
         let builder = builder(&engine, &cache, &home.join("clone")).await?;
-        output(Command::new("go").args(["install", KIND]).env("GOBIN", home.join("bin")))?;
         fs::copy(engine.client(), home.join("bin/docker"))?;
         fs::copy("/etc/hosts", home.join("hosts"))?;
         fs::hard_link(engine.socket(), home.join("docker.sock"))?;
@@ -62,6 +63,7 @@ impl Developer {
 
     /// Gives access to the user's cluster as the kind cluster `bed`, and to its registry for as long as the result lives.
     pub async fn joins(&self, user: &User) -> Result<Process> {
+        output(Command::new("go").args(["install", KIND]).env("GOBIN", self.home.join("bin")))?;
         let files = ["bin", "hosts", "ca.crt"].map(|name| user.home.join(name));
         output(Command::new("cp").arg("-rL").args(files).arg(&self.home))?;
         fs::copy(user.cluster.kubeconfig(), self.home.join("kubeconfig"))?;
@@ -92,6 +94,25 @@ impl Developer {
         self.engine.forward(5000, &user.registry.address()).await
     }
 
+    /// Gives the engine a substitute for the official k0s image, and returns its name. It lacks the builder's C library
+    /// too, and its k0s is a script with binaries that only begin like ones.
+    pub async fn has_an_official_image(&self) -> Result<String> {
+        const K0S: &str = r#"cd "$0"; printf '#!/bin/sh\necho "k0s $* as $(id -u)"; exit\n' >k0s
+            set -- kube-apiserver kube-controller-manager kube-scheduler konnectivity-server kine
+            for name; do printf '\177ELF' >$name; done
+            python3 -m zipfile --create binaries.zip "$@"; cat binaries.zip >>k0s"#;
+        let folder = tempfile::tempdir()?;
+        output(Command::new("sh").args(["-ec", K0S]).arg(folder.path()))?;
+        let name = format!("{OFFICIAL}:{}", api::defaults::K0S_VERSION.replace('+', "-"));
+        let archive = folder.path().join("image.tar");
+        e2e::images::with_busybox(&name)?
+            .file(&folder.path().join("k0s"), "/usr/local/bin/k0s", 0o755)
+            .directory("/var/lib/k0s", 0o777)
+            .build(&archive)?;
+        self.engine.docker(&["load", "--input", &archive.to_string_lossy()]).await?;
+        Ok(name)
+    }
+
     /// Runs a script in the clone, and returns all that it prints. An error contains that too.
     pub fn runs(&self, script: &str) -> Result<String> {
         let enter = format!(
@@ -108,6 +129,7 @@ impl Developer {
             ("KUBECONFIG", "/home/kubeconfig"),
             ("DOCKER_HOST", "unix:///home/docker.sock"),
             ("K0SMOTRON_BUILDER_IMAGE", &self.builder.0),
+            ("K0SMOTRON_OFFICIAL_K0S_IMAGE", OFFICIAL),
             ("SSL_CERT_FILE", "/home/ca.crt"),
             ("GOPROXY", &fs::read_to_string(self.home.join("go-proxy")).unwrap_or_default()),
             ("CLUSTERCTL_DISABLE_VERSIONCHECK", "true"),

@@ -21,6 +21,22 @@ async fn docker_builds_the_manager_image() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h140_docker_builds_a_k0s_image_that_any_user_can_launch() -> Result<()> {
+    let developer = &Developer::start().await?;
+    let build = format!("docker build --build-arg K0S_IMAGE={}", developer.has_an_official_image().await?);
+    developer.runs(&format!("{build} --build-arg BUILDER=$K0SMOTRON_BUILDER_IMAGE --tag k0s images/k0s"))?;
+    let run =
+        "docker run --rm --network none --user 1000650000 --cap-drop ALL --security-opt no-new-privileges";
+    prints(developer, &format!("{run} k0s k0s-launcher k0s version"), "k0s version as 1000650000")?;
+    let start = "k0s controller; chmod 755 /var/lib/k0s; test -x /var/lib/k0s/bin/kine; \
+        stat -c %Y /usr/local/bin/k0s /usr/local/lib/k0s/* | uniq | wc -l | sed s/^/times=/";
+    prints(developer, &format!("{run} k0s k0s-launcher sh -ec '{start}'"), "times=1\n")?;
+    prints(developer, &format!("{build} --no-cache --tag offline images/k0s"), "lacks k0s-launcher")?;
+    let script = "! command -v k0s-launcher && command -v k0s";
+    prints(developer, &format!("{run} offline sh -c '{script}'"), "/usr/local/sbin/k0s")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cargo_installs_the_manager() -> Result<()> {
     let developer = Developer::start().await?;
     for source in ["--path clone/crates/manager", "--git file:///home/clone manager"] {
@@ -49,6 +65,8 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     let generation = "kubectl get deployments -n k0smotron -o jsonpath='{..metadata.generation}'";
     developer.runs("hack/install")?;
     ensure!(developer.runs(generation)? == "1", "a second run has changed the manager");
+    developer.has_an_official_image().await?;
+    sets_up_k0s_images(developer, user, "hack/install").await?;
     leaves_other_installations_alone(developer)?;
     developer.runs(
         "kubectl delete deployment k0smotron-controller-manager --namespace k0smotron
@@ -78,10 +96,28 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
         "cd; mv clone away; PATH=~/from-git/bin:$PATH kubectl k0smotron up -- kubectl get ns; mv away clone";
     prints(developer, up, "kube-system")?;
     user.progress.log("the image has come from a registry, and the plugin from git has made a cluster");
+    sets_up_k0s_images(developer, user, "hack/install --clusterctl").await?;
 
     developer.runs(r#"kubectl patch deployment -n k0smotron k0smotron-controller-manager-bootstrap --type json \
         -p '[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--watch-filter=ours"}]'"#)?;
     refuses(developer, "hack/install --clusterctl", "K0SMOTRON_WATCH_FILTER=ours")
+}
+
+/// H-143. The setting is removed in the end, because no cluster could run with the substitute for k0s.
+async fn sets_up_k0s_images(developer: &Developer, user: &User, install: &str) -> Result<()> {
+    const REPOSITORY: &str = "localhost/k0smotron-k0s";
+    let settings = "kubectl get deployments -n k0smotron -o jsonpath='{..containers[*].env}'";
+    for script in [&format!("{install} --k0s-images"), install] {
+        cluster_api::test_namespace_is_gone(&user.cluster).await?;
+        developer.runs(script)?;
+        prints(developer, settings, REPOSITORY)?;
+    }
+    let images = user.cluster.images()?;
+    ensure!(images.iter().any(|name| name.starts_with(REPOSITORY)), "the node has only {images:?}");
+    cluster_api::test_namespace_is_gone(&user.cluster).await?;
+    developer.runs(&format!("K0SMOTRON_UNPACKED_K0S_IMAGE= {install}"))?;
+    ensure!(!developer.runs(settings)?.contains(REPOSITORY), "the setting has not been removed");
+    Ok(())
 }
 
 fn leaves_other_installations_alone(developer: &Developer) -> Result<()> {

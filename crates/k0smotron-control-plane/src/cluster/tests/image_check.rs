@@ -16,7 +16,8 @@ const ETCD: &str = "replicas: 1";
 const NOW: &str = "version: v1.36.3+k0s.2\nimage: own/k0s";
 const UPDATE: &str = "version: v1.36.4+k0s.0\nimage: own/k0s";
 const SWITCH: &str = "version: v1.36.3+k0s.2\nimage: own/k0s\npodSecurity: Restricted";
-const NO_TAG: &str = "; build images/k0s for this version of k0s, and publish it as own/k0s:v1.36.";
+const NO_TAG: &str =
+    "; build the recommended image for this version of k0s, and publish it as own/k0s:v1.36.";
 const NO_LAUNCHER: &str = "k0s-launcher: not found; the image lacks k0s-launcher, which spec.podSecurity";
 
 /// A serving cluster with the recommended image, whose spec has just changed.

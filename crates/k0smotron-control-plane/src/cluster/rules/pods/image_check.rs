@@ -109,7 +109,7 @@ fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
     if pod.fact.cause().is_some_and(|cause| cause.contains(NOT_FOUND) && cause.contains(launcher)) {
         // Nodes do not pull a tag again that they have.
         return Some(format!(
-            "; the image lacks {launcher}, which spec.podSecurity: Restricted needs; build images/k0s of this release \
+            "; the image lacks {launcher}, which spec.podSecurity: Restricted needs; build the recommended image with it \
              under a new repository name, and set spec.image to that"
         ));
     }
@@ -120,5 +120,5 @@ fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
     }
     let is_of_sidecar = pod.fact.cause()?.contains(" (container ");
     (pod.fact.lacks_image() && !is_of_sidecar && is_own_build(seen, image))
-        .then(|| format!("; build images/k0s for this version of k0s, and publish it as {image}"))
+        .then(|| format!("; build the recommended image for this version of k0s, and publish it as {image}"))
 }
