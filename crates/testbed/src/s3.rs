@@ -1,6 +1,7 @@
 //! An S3 server for a test: SeaweedFS or MinIO, which check every signature.
 
 mod minio;
+pub mod open_id;
 
 use std::fs;
 use std::net::{IpAddr, SocketAddr};

@@ -18,12 +18,17 @@ use crate::run_dir::RunDir;
 impl S3 {
     /// Starts MinIO with a self-signed certificate. It serves only TLS, and its only users are [`Self::session`]s.
     pub fn minio(address: IpAddr) -> Result<Self> {
+        Self::minio_with(address, &[])
+    }
+
+    pub(super) fn minio_with(address: IpAddr, variables: &[(&str, &str)]) -> Result<Self> {
         let (dir, ports) = (RunDir::new("minio")?, vec![Port::reserve()?, Port::reserve()?]);
         let pair = self_signed(dir.path(), &format!("IP:{address},DNS:{DOMAIN},DNS:*.{DOMAIN}"))?;
         fs::write(dir.path().join("public.crt"), &pair.certificate)?;
         fs::write(dir.path().join("private.key"), &pair.key)?;
         let listen = SocketAddr::new(address, ports[1].number());
-        let process = Program::new("minio", &tools::minio()?, Lifetime::ThisProcess)
+        let program = Program::new("minio", &tools::minio()?, Lifetime::ThisProcess);
+        let process = (variables.iter().fold(program, |program, (name, value)| program.env(name, value)))
             .args(["server", "--quiet", "--certs-dir=.", &format!("--address={listen}"), "data"])
             .env("HOME", dir.path())
             .env("MINIO_ROOT_USER", ADMIN)

@@ -51,6 +51,7 @@ pub use defaults::defaults_that_are_written_out_replace_nothing;
 pub use deletion::ensure_clean;
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
 pub use operation::Operation;
+pub use restores::a_store_keeps_every_object;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
 pub use state::is_deleting;
 pub use virtual_address::keepalived_binary;

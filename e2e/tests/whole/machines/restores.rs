@@ -73,6 +73,10 @@ pub async fn sqlite_is_restored_on_its_host_and_into_a_new_cluster(run: &TestRun
 
 /// A controller with etcd is also replaced. The plugin restores, so it acts on a real controller's status.
 pub async fn a_lived_in_cluster_keeps_every_object(run: &TestRun, has_etcd: bool) -> Result<()> {
+    a_store_keeps_every_object(run, has_etcd, &Store::start(run).await?).await
+}
+
+pub async fn a_store_keeps_every_object(run: &TestRun, has_etcd: bool, store: &Store) -> Result<()> {
     let pool = pool_for_jobs(run, if has_etcd { 2 } else { 1 }).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         spec["replicas"] = json!(1);
@@ -82,7 +86,7 @@ pub async fn a_lived_in_cluster_keeps_every_object(run: &TestRun, has_etcd: bool
         furnish_machines(spec);
     })?;
     let steps = async {
-        let (store, user) = (Store::start(run).await?, PlugIn::of_administrator(run));
+        let user = PlugIn::of_administrator(run);
         this.edit(json!({"backup": store.backup()})).await?;
         this.until_controllers(1).await?;
         let census = Census::after_moving_in(run, NAME).await?;

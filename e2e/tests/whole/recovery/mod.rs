@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use crate::support::{CLUSTER, Kind, POD, TestRun, WITHOUT_NODES, answer, hosted, hosted_ready, kubectl};
 
-pub const LONG: [&str; 13] = [
+pub const LONG: [&str; 14] = [
     "recover",
     "empty-restart",
     "namespace-deletion",
@@ -31,6 +31,7 @@ pub const LONG: [&str; 13] = [
     "census-etcd",
     "census-sql",
     "hosting-backups",
+    "web-identity",
 ];
 
 pub const PVC: Kind = ("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
@@ -60,6 +61,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         "census-etcd" => Box::pin(snapshots::census::with_etcd(run)).await,
         "hosting-backups" => Box::pin(snapshots::hosting::a_restore_there_loses_nothing(run)).await,
+        "web-identity" => Box::pin(snapshots::web_identity::backups_need_no_stored_key(run)).await,
         "census-sql" => Box::pin(snapshots::census::with_a_kept_database(run)).await,
         _ => Box::pin(by_hand::clusters_take_back_their_objects_and_fields(run)).await,
     };

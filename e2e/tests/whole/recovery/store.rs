@@ -44,6 +44,13 @@ impl Store {
         .await
     }
 
+    /// A MinIO with an STS. The Secret has its role with the shortest session, and no keys.
+    pub async fn with_role(run: &TestRun, server: S3) -> Result<Self> {
+        let secret =
+            json!({"AWS_ROLE_ARN": s3::open_id::ROLE, "sessionMinutes": "15", "ca.crt": server.ca()});
+        Self::with(run, server.tls_endpoint(), secret, server, None).await
+    }
+
     /// A store without TLS, which only a proxy reaches that drops the condition of an upload.
     pub async fn behind_a_gateway(run: &TestRun) -> Result<Self> {
         let server = spawn_blocking(S3::for_bed).await??;

@@ -13,6 +13,7 @@ mod restores;
 pub mod secrecy;
 mod shop;
 pub mod survivor;
+pub mod web_identity;
 
 use std::time::Instant;
 
