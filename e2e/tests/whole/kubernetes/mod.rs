@@ -1,9 +1,9 @@
 //! The shipped templates give whole clusters: real k0s with its own containerd, pod network and add-ons.
 
 mod application;
-mod cluster;
+pub mod cluster;
 mod lan;
-mod site;
+pub mod site;
 pub mod suite;
 
 use anyhow::{Result, bail, ensure};
@@ -40,7 +40,7 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
     }
 }
 
-async fn site_for_tests(run: &TestRun, hosts: usize) -> Result<Site> {
+pub async fn site_for_tests(run: &TestRun, hosts: usize) -> Result<Site> {
     let site = Site::start(run, hosts, &[&run.bed.k0s]).await?;
     e2e::mirrored::of_tests()?.iter().try_for_each(|image| site.registry.mirror(image))?;
     Ok(site)

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -25,17 +25,30 @@ const DELAY: Duration = Duration::from_secs(10);
 /// Provides the volumes of one namespace until it is dropped.
 pub struct Disks {
     pub class: String,
+    /// Each volume is mounted in it.
+    pub folder: PathBuf,
     client: Client,
     task: JoinHandle<()>,
 }
 
 impl Disks {
     pub async fn start(run: &TestRun, allows_growth: bool) -> Result<Self> {
+        Self::with(run, allows_growth, false).await
+    }
+
+    /// Volumes that belong to root, and to which the kubelet applies `fsGroup`, as it does to those of a cloud.
+    pub async fn with_fs_group(run: &TestRun) -> Result<Self> {
+        Self::with(run, false, true).await
+    }
+
+    async fn with(run: &TestRun, allows_growth: bool, honours_fs_group: bool) -> Result<Self> {
         testbed::debian::ensure(&["xfsprogs"])?;
+        let folder = run.folder(&format!("{}-disks", run.namespace))?;
         let mut provider = Provider {
             client: run.client.clone(),
             namespace: run.namespace.clone(),
-            folder: run.folder(&format!("{}-disks", run.namespace))?,
+            folder: folder.clone(),
+            honours_fs_group,
             disks: BTreeMap::new(),
         };
         let task = tokio::spawn(async move {
@@ -46,7 +59,7 @@ impl Disks {
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
         });
-        let this = Self { class: run.namespace.clone(), client: run.client.clone(), task };
+        let this = Self { class: run.namespace.clone(), folder, client: run.client.clone(), task };
         this.allow_growth(allows_growth).await.map(|()| this)
     }
 
@@ -69,6 +82,7 @@ struct Provider {
     client: Client,
     namespace: String,
     folder: PathBuf,
+    honours_fs_group: bool,
     /// By the name of their PV.
     disks: BTreeMap<String, Disk>,
 }
@@ -83,8 +97,10 @@ impl Provider {
             let size = &body["spec"]["resources"]["requests"]["storage"];
             let bytes = size.as_str().and_then(api::quantity::bytes).context("a PVC without a size")?;
             if !self.disks.contains_key(&name) {
-                self.disks
-                    .insert(name.clone(), block_in_place(|| Disk::create(self.folder.join(&name), bytes))?);
+                self.disks.insert(
+                    name.clone(),
+                    block_in_place(|| Disk::create(self.folder.join(&name), bytes, self.honours_fs_group))?,
+                );
             }
             let disk = self.disks.get_mut(&name).context("no disk")?;
             let is_bound = body["status"]["phase"] == "Bound";
@@ -111,19 +127,24 @@ impl Provider {
 
 struct Disk {
     mounted_at: PathBuf,
+    honours_fs_group: bool,
     /// Since when its PVC has asked for more.
     asked: Option<Instant>,
 }
 
 impl Disk {
-    fn create(mounted_at: PathBuf, bytes: u64) -> Result<Self> {
-        let this = Self { mounted_at, asked: None };
+    fn create(mounted_at: PathBuf, bytes: u64, honours_fs_group: bool) -> Result<Self> {
+        let this = Self { mounted_at, honours_fs_group, asked: None };
         fs::create_dir(&this.mounted_at)?;
         fs::File::create(this.file())?.set_len(bytes)?;
         run("mkfs.xfs", &[this.file()])?;
         run("mount", &["-oloop".into(), this.file(), this.mounted_at.clone()])?;
-        // The kubelet does not apply `fsGroup` to a hostPath.
-        fs::set_permissions(&this.mounted_at, fs::Permissions::from_mode(0o777))?;
+        if honours_fs_group {
+            // Most volumes have ext4, and with it a folder that no pod's user owns.
+            fs::DirBuilder::new().mode(0o700).create(this.mounted_at.join("lost+found"))?;
+        } else {
+            fs::set_permissions(&this.mounted_at, fs::Permissions::from_mode(0o777))?;
+        }
         Ok(this)
     }
 
@@ -140,11 +161,21 @@ impl Disk {
 
     fn volume(&self, name: &str, claim: &Value) -> Value {
         let (metadata, spec) = (&claim["metadata"], &claim["spec"]);
-        json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": {
+        let mut volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": {
             "accessModes": spec["accessModes"], "capacity": spec["resources"]["requests"],
-            "storageClassName": spec["storageClassName"], "hostPath": {"path": self.mounted_at, "type": "Directory"},
+            "storageClassName": spec["storageClassName"],
             "claimRef": {"namespace": metadata["namespace"], "name": metadata["name"], "uid": metadata["uid"]},
-        }})
+        }});
+        // The kubelet applies `fsGroup` to a local volume, which must select nodes, but not to a hostPath.
+        if self.honours_fs_group {
+            let any_node =
+                json!([{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]);
+            volume["spec"]["nodeAffinity"] = json!({"required": {"nodeSelectorTerms": any_node}});
+            volume["spec"]["local"] = json!({"path": self.mounted_at});
+        } else {
+            volume["spec"]["hostPath"] = json!({"path": self.mounted_at, "type": "Directory"});
+        }
+        volume
     }
 }
 

@@ -1,6 +1,6 @@
 //! Operations that overlap on hosted control planes without nodes: known recipes, and random rounds.
 
-mod disks;
+pub mod disks;
 mod full_etcd;
 pub mod overlaps;
 mod rounds;
