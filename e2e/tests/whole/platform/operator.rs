@@ -119,10 +119,20 @@ async fn follow_the_manual(run: &TestRun, version: &str) -> Result<()> {
     each_provider_converts(run).await
 }
 
-/// The CRDs stay.
+/// The CRDs stay. The managers stop first, because the operator would take their rights away while they run.
 async fn remove_the_providers(run: &TestRun) -> Result<()> {
     let kinds = "bootstrapproviders,controlplaneproviders,infrastructureproviders";
-    ask(run, &["delete", kinds, "--all", "--namespace", NAMESPACE, "--timeout=3m"]).await.map(drop)
+    let run = &run.within(NAMESPACE, run.bed.k0s.clone())?;
+    for provider in ask(run, &["get", kinds, "-o=name"]).await?.lines() {
+        ask(run, &["patch", provider, "--type=merge", r#"--patch={"spec":{"deployment":{"replicas":0}}}"#])
+            .await?;
+    }
+    answer("the managers have stopped", || async {
+        ensure!(run.list(POD, "").await?.is_empty(), "they still have pods");
+        Ok(())
+    })
+    .await?;
+    ask(run, &["delete", kinds, "--all", "--timeout=3m"]).await.map(drop)
 }
 
 /// Each of these kinds needs the conversion webhook of another provider.
