@@ -32,6 +32,11 @@ pub async fn install(cluster: &Cluster, program: &Path) -> Result<()> {
             let text = release::install::Manager { program, image: images::MANAGER }.bundle(bundle)?;
             objects.extend(testbed::yaml::objects(&text)?.into_iter().filter(is_crd_or_role));
         }
+        // clusterctl has set this label to the name under which it knows the provider.
+        for labels in objects.iter_mut().filter_map(|it| it.pointer_mut("/metadata/labels")?.as_object_mut())
+        {
+            labels.remove("cluster.x-k8s.io/provider");
+        }
     } else {
         objects = Implementation::ours(program)?.objects;
     }
