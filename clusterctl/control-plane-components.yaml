@@ -161,9 +161,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -1245,9 +1245,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -2365,9 +2365,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -3079,9 +3079,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -3827,9 +3827,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -7045,6 +7045,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -7993,9 +8002,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -10662,6 +10671,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -11375,9 +11393,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -14593,6 +14611,15 @@ spec:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                             type: boolean
                         type: object
+                      podSecurity:
+                        description: |-
+                          The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                          that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                          and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                        enum:
+                        - Baseline
+                        - Restricted
+                        type: string
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -15341,9 +15368,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -18005,6 +18032,15 @@ spec:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                             type: boolean
                         type: object
+                      podSecurity:
+                        description: |-
+                          The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                          that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                          and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                        enum:
+                        - Baseline
+                        - Restricted
+                        type: string
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -18516,9 +18552,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -21734,6 +21770,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -22906,9 +22951,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -25575,6 +25620,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -26856,9 +26910,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -27098,9 +27152,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -27396,7 +27450,19 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - namespaces
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - persistentvolumes
+  verbs:
+  - get
+- apiGroups:
+  - storage.k8s.io
+  resources:
+  - csidrivers
   verbs:
   - get
 - apiGroups:
@@ -27578,6 +27644,22 @@ rules:
   - create
   - patch
   - delete
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts
+  verbs:
+  - get
+  resourceNames:
+  - k0smotron-backup
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts/token
+  verbs:
+  - create
+  resourceNames:
+  - k0smotron-backup
 - apiGroups:
   - apiextensions.k8s.io
   resources:
@@ -28068,6 +28150,14 @@ spec:
               fieldPath: metadata.name
         - name: K0SMOTRON_UNPACKED_K0S_IMAGE
           value: ${K0SMOTRON_UNPACKED_K0S_IMAGE:=""}
+        - name: K0SMOTRON_INSTANCE_LABELS
+          value: ${K0SMOTRON_INSTANCE_LABELS:=omit}
+        - name: K0SMOTRON_STS_URL
+          value: ${K0SMOTRON_STS_URL:=""}
+        - name: K0SMOTRON_STS_AUDIENCE
+          value: ${K0SMOTRON_STS_AUDIENCE:=sts.amazonaws.com}
+        - name: K0SMOTRON_STS_CA
+          value: ${K0SMOTRON_STS_CA:=""}
         ports:
         - name: webhook-server
           containerPort: 9443

@@ -78,6 +78,15 @@ rules:
   - k0sworkerconfigtemplates
   verbs:
   - get
+- apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs
+  resourceNames:
+  - inplace-version-update-extensionconfig
+  verbs:
+  - get
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

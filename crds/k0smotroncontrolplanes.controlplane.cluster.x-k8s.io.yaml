@@ -137,9 +137,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -3355,6 +3355,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -4303,9 +4312,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -6972,6 +6981,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node

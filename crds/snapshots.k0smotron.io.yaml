@@ -140,9 +140,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -382,9 +382,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket

@@ -37,7 +37,7 @@ securityContext: {}
 
 # HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the containers; see docs/helm.md.
 proxy:
-  # Reach workload clusters through httpsProxy. Without this, the variables are set but not used.
+  # Reach workload clusters through httpsProxy. Without this, the variables apply only to sts.url.
   workloadClusters: false
   httpProxy: ""
   httpsProxy: ""
@@ -76,8 +76,18 @@ watchFilter: ""
 # Handle only these namespaces. The rights of the manager stay the same.
 namespaces: []
 logLevel: ""
+# copy: generated objects get the labels app.kubernetes.io/instance and managed-by of their Cluster. Read
+# docs/generated-objects.md first, because a deployment tool may then delete them.
+instanceLabels: omit
 webhooks:
   # self: the manager makes its own certificate. files: it uses the Secret k0smotron-webhook-server-cert.
   certs: self
+sts:
+  # For backups without stored keys, such as https://sts.eu-west-1.amazonaws.com; see docs/web-identity.md.
+  url: ""
+  # Empty means sts.amazonaws.com.
+  audience: ""
+  # PEM. Empty means the public CAs.
+  ca: ""
 extraArgs: []
 extraEnv: []

@@ -45,6 +45,8 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/release-files.md", RUN, &["The plugin archive", "With kubectl", "With kustomize", "With Helm"]),
     ("docs/release-files.md", RUN, &["With clusterctl", "Only the control plane provider"]),
     ("docs/release-files.md", RUN, &["With the Cluster API operator", "Without a network"]),
+    ("docs/release-files.md", RUN, &["The provider chart"]),
+    ("docs/gitops.md", OTHER_YAML, &["Clusters as HelmReleases"]),
     ("docs/restore-machines.md", RUN, &["Take a backup", "Bring back the keys", "Replace the data"]),
     ("docs/restore.md", RUN, &["From the bucket alone"]),
     ("docs/restore.md", "text", &["From the bucket alone"]),

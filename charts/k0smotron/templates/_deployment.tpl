@@ -43,6 +43,10 @@
       "watch-filter" $values.watchFilter
       "namespace" (join "," $values.namespaces)
       "log-level" $values.logLevel
+      "instance-labels" (ternary "copy" "" (eq ($values.instanceLabels | default "") "copy"))
+      "sts-url" ($values.sts).url
+      "sts-audience" ($values.sts).audience
+      "sts-ca" (($values.sts).ca | default "" | b64enc)
       "image-registry" $values.images.registry
       "unpacked-k0s-image" $values.images.unpackedK0s
       "webhook-certs" (ternary "files" "" (and (eq $values.webhooks.certs "files") (not ($values.certManager).enabled)))

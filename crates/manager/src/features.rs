@@ -10,6 +10,7 @@ pub const FEATURES: &[&str] = &[
     "k0smotron.io/grown-size",
     "spec.persistence.maxSize",
     "spec.storage.etcd.persistence.maxSize",
+    "spec.podSecurity",
     // Backups and restores in a hosting cluster.
     "spec.backup+spec.remoteHostCluster.kubeconfigRef",
     "spec.restore+spec.remoteHostCluster.kubeconfigRef",

@@ -169,6 +169,9 @@ pub struct Flags {
     /// need not be.
     #[arg(long, env = "K0SMOTRON_CROSS_NAMESPACE_GRANTS", default_value = "required", value_parser = ["required", "off"])]
     pub cross_namespace_grants: String,
+    /// The labels that generated objects get.
+    #[command(flatten)]
+    pub labels: crate::label_flags::LabelFlags,
     /// The proxy for workload clusters.
     #[command(flatten)]
     pub proxy: crate::proxy_flags::ProxyFlags,
@@ -200,6 +203,9 @@ pub struct Flags {
     /// Maximum number of Snapshots that are taken at the same time. Final Snapshots do not wait.
     #[arg(long, env = "K0SMOTRON_SNAPSHOT_CONCURRENCY", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..))]
     pub snapshot_concurrency: u16,
+    /// The STS for stores with a role.
+    #[command(flatten)]
+    pub(crate) sts: crate::sts_flags::StsFlags,
     /// The flags of the webhook server.
     #[command(flatten)]
     pub webhook: WebhookFlags,

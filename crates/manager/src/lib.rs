@@ -11,15 +11,18 @@ mod connection;
 mod core_api;
 pub mod diagnostics;
 pub mod extension;
+mod extension_config;
 pub mod features;
 pub mod flags;
 mod gates;
 mod go_manager;
+mod label_flags;
 mod log;
 pub mod mode;
 pub mod operator_flags;
 mod proxy_flags;
 mod run;
+mod sts_flags;
 mod versions;
 mod webhook_flags;
 

@@ -69,7 +69,11 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let metrics = Metrics::new();
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
+    flags.labels.apply();
     flags.proxy.apply()?;
+    if let Some(sts) = flags.sts.sts()? {
+        snapshot_access::use_sts(sts);
+    }
     let config = crate::connection::config(flags.kubeconfig.as_deref()).await?;
     let client = reconcile::client(config.clone(), &metrics, &fence)?;
     let namespaces = flags.namespaces();

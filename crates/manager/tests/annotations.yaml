@@ -87,6 +87,12 @@ sections:
       Restarts the control plane pods, or the etcd pods if the value starts with `etcd/`. Removing the annotation restarts
       those pods again, and switching between the two forms restarts both sets. The restart waits for the
       [rollout window](../availability.md). **With sqlite on an emptyDir, a restart loses all data.**
+  - name: k0smotron.io/tuned
+    place: *hosted
+    value: '`"true"`; any other value means no'
+    effect: >-
+      Selects the [tuned start script](../sizing.md#tuning) when the pods next get a new template. The manager sets it on new clusters
+      to which it gives shared binaries.
   - name: k0smotron.io/check-endpoint
     place: Annotation on a `k0smotron.io` Cluster, a K0smotronControlPlane or a K0sControlPlane
     value: '`"false"`'
@@ -354,6 +360,7 @@ records:
 - k0smotron.io/next-data-secret
 - k0smotron.io/not-clean
 - k0smotron.io/pending-clean-up
+- k0smotron.io/pod-user
 - k0smotron.io/pooled-machine
 - k0smotron.io/reached-through
 - k0smotron.io/referenced-content

@@ -166,10 +166,11 @@ fn fill(object: &Value, field: &str, running: &Value, entry: &mut Entry) {
 }
 
 /// Go would never remove these, and copies a Cluster's annotations into its pods.
-const OUR_ANNOTATIONS: [&str; 4] = [
+const OUR_ANNOTATIONS: [&str; 5] = [
     cluster_api::names::ANNOTATION_BLOCK_MOVE,
     "k0smotron.io/hosted-as",
     "k0smotron.io/served-as",
+    "k0smotron.io/tuned",
     "k0smotron.io/unpacked-k0s-image",
 ];
 

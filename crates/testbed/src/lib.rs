@@ -18,6 +18,7 @@
 //! * [`databases`]: MariaDB, NATS and an etcd with TLS.
 //! * [`metrics_server`]: for autoscalers.
 //! * [`network_policies`]: a firewall that enforces them.
+//! * [`oversized`]: inputs beyond the limits of the manager and the plugin.
 //! * [`registry`]: a registry for images.
 //! * [`s3`]: a store for snapshots.
 //! * [`traefik`]: an ingress controller and Gateway.
@@ -44,6 +45,7 @@ pub mod metrics_server;
 #[cfg_attr(not(target_os = "linux"), path = "mount/unsupported.rs")]
 mod mount;
 pub mod network_policies;
+pub mod oversized;
 pub mod postgres;
 pub mod process;
 pub mod registry;

@@ -8,7 +8,7 @@ use crate::support::{TestRun, with_other_namespaces_left_alone};
 use crate::{
     availability, catalogue, charts, clouds, databases, drill, dual_stack, hosting, jobs, kubernetes,
     machines, mistakes, observed, old_etcd, one_address, platform, plug_in, private_images, recovery,
-    security, sites, trials, workers_in_pods,
+    restricted, security, sites, trials, workers_in_pods,
 };
 
 const STAGES: &str = include_str!("../../long-stages");
@@ -69,6 +69,7 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
                 Box::pin(old_etcd::is_held_back_until_a_later_patch_has_repaired_its_members(run)).await
             }
             "drill" => Box::pin(drill::run(run)).await,
+            _ if name.starts_with(restricted::PREFIX) => Box::pin(restricted::scenario(run, name)).await,
             _ if name.starts_with(security::PREFIX) => Box::pin(security::scenario(run, name)).await,
             _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
             _ if clouds::names().any(|it| it == *name) => Box::pin(clouds::scenario(run, name)).await,

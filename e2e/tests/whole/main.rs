@@ -33,6 +33,7 @@ mod platform;
 mod plug_in;
 mod private_images;
 mod recovery;
+mod restricted;
 mod rights;
 mod security;
 mod shown;

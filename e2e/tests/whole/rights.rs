@@ -18,6 +18,8 @@ const ROUTES: &str =
 
 const SNAPSHOTS: &str = "snapshots and restores; used in the long run, by the scenarios backups and restores";
 
+const ROLES: &str = "a store with a role; used in the long run, by the scenario web-identity";
+
 const POOLS: &str = "a MachinePool with a new version; used in the long run, by the scenario aws-pool";
 
 const JOBS: &str = "provisionJob; used in the long run, by the scenario jobs";
@@ -37,6 +39,8 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "clients of metrics; tested in crates/manager/tests/process",
     ),
     ("control-plane", "*", "batch/cronjobs", "used in the long run, by the scenario from-go"),
+    ("control-plane", "get", "/namespaces", "spec.podSecurity; used in the long run, by the scenario restricted"),
+    ("control-plane", "get", "storage.k8s.io/csidrivers", "a switch of spec.podSecurity on a CSI volume"),
     (
         "control-plane",
         "get",
@@ -49,6 +53,8 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "/pods/log",
         "a failing component; used in the long run, by the scenario catalogue",
     ),
+    ("control-plane", "get", "/serviceaccounts", ROLES),
+    ("control-plane", "create", "/serviceaccounts/token", ROLES),
     ("control-plane", "get", "batch/jobs", SNAPSHOTS),
     ("control-plane", "create", "batch/jobs", SNAPSHOTS),
     ("control-plane", "delete", "batch/jobs", SNAPSHOTS),
@@ -167,12 +173,13 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         let is_too_late = deleted.contains(&entry.namespace) && ["create", "patch"].contains(&&*entry.verb);
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
         let is_restricted = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
-            || entry.namespace.starts_with(crate::catalogue::NAME);
+            || [crate::catalogue::NAME, crate::restricted::PREFIX].iter().any(|it| entry.namespace.starts_with(it));
         let is_expansion = entry.resource == "persistentvolumeclaims" && entry.uri.contains("dryRun=All");
         let is_provoked = (is_restricted && entry.uri.contains("/pods?&dryRun=All"))
             || (entry.namespace == WITH_FIXED_CLASS && is_expansion);
         // The Go manager has the same ServiceAccounts, and the user agent of client-go.
-        let is_ours = entry.user.starts_with(&ours) && !entry.user_agent.contains(" kubernetes/");
+        let is_manager = entry.user.starts_with(&ours) || entry.user.contains(":k0smotron-controller-manager");
+        let is_ours = is_manager && !entry.user_agent.contains(" kubernetes/");
         is_ours && entry.code == 403 && !is_too_late && !is_provoked
     });
     ensure!(refused.is_empty(), "requests of managers were refused: {refused:#?}");

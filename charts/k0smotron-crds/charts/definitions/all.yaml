@@ -2502,9 +2502,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -3586,9 +3586,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -4709,9 +4709,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -5423,9 +5423,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -6174,9 +6174,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -9392,6 +9392,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -10340,9 +10349,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -13009,6 +13018,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -13725,9 +13743,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -16943,6 +16961,15 @@ spec:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                             type: boolean
                         type: object
+                      podSecurity:
+                        description: |-
+                          The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                          that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                          and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                        enum:
+                        - Baseline
+                        - Restricted
+                        type: string
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -17691,9 +17718,9 @@ spec:
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                                  `conditionalWrites`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                                  Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                                  `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -20355,6 +20382,15 @@ spec:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                             type: boolean
                         type: object
+                      podSecurity:
+                        description: |-
+                          The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                          that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                          and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                        enum:
+                        - Baseline
+                        - Restricted
+                        type: string
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -42597,9 +42633,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -45815,6 +45851,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -46987,9 +47032,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -49656,6 +49701,15 @@ spec:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
                     type: boolean
                 type: object
+              podSecurity:
+                description: |-
+                  The Pod Security level that all pods and Jobs pass. `Restricted` runs them as one user that is not root: the one
+                  that OpenShift assigns to the namespace, or else 65532. It needs k0s 1.36 or later, the image with shared binaries,
+                  and volumes that honour `fsGroup`. A change restarts the pods. Default `Baseline`.
+                enum:
+                - Baseline
+                - Restricted
+                type: string
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
@@ -50943,9 +50997,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -51185,9 +51239,9 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
-                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
-                          `conditionalWrites`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or with `AWS_ROLE_ARN`.
+                          Optional keys say how to connect: `AWS_SESSION_TOKEN`, `sessionMinutes`, `ca.crt`, `addressing` (`path` or
+                          `virtual`), `proxy`, `machineProxy` and `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -51556,7 +51610,19 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - namespaces
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - persistentvolumes
+  verbs:
+  - get
+- apiGroups:
+  - storage.k8s.io
+  resources:
+  - csidrivers
   verbs:
   - get
 - apiGroups:
@@ -51737,12 +51803,6 @@ rules:
 - apiGroups:
   - ""
   resources:
-  - namespaces
-  verbs:
-  - get
-- apiGroups:
-  - ""
-  resources:
   - secrets
   verbs:
   - create
@@ -51822,6 +51882,22 @@ rules:
   - remoteclusters/status
   verbs:
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts
+  verbs:
+  - get
+  resourceNames:
+  - k0smotron-backup
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts/token
+  verbs:
+  - create
+  resourceNames:
+  - k0smotron-backup
 - apiGroups:
   - apiextensions.k8s.io
   resources:

@@ -29,11 +29,24 @@ pub(super) fn of_manager(bundle: Bundle, image: &str) -> Value {
         of_cert_manager: format!("k0smotron-webhook-server-cert{}", bundle.suffix()),
     };
     let mut object = deployment(&program, image);
-    if bundle == Bundle::ControlPlane
-        && let Some(env) = object["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut()
-    {
-        // A variable of clusterctl. An older manager would refuse it as a flag, so its image could not be set again.
-        env.push(json!({ "name": "K0SMOTRON_UNPACKED_K0S_IMAGE", "value": r#"${K0SMOTRON_UNPACKED_K0S_IMAGE:=""}"# }));
+    // Variables of clusterctl. An older manager would refuse them as flags, so its image could not be set again.
+    let (unpacked, labels) =
+        (("K0SMOTRON_UNPACKED_K0S_IMAGE", r#""""#), ("K0SMOTRON_INSTANCE_LABELS", "omit"));
+    let variables = match bundle {
+        Bundle::ControlPlane => vec![
+            unpacked,
+            labels,
+            ("K0SMOTRON_STS_URL", r#""""#),
+            ("K0SMOTRON_STS_AUDIENCE", "sts.amazonaws.com"),
+            ("K0SMOTRON_STS_CA", r#""""#),
+        ],
+        Bundle::Infrastructure => vec![labels],
+        _ => Vec::new(),
+    };
+    if let Some(env) = object["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut() {
+        for (name, default) in variables {
+            env.push(json!({ "name": name, "value": format!("${{{name}:={default}}}") }));
+        }
     }
     object
 }

@@ -60,8 +60,11 @@ const STANDALONE: &[Rule] = &[
     ("k0smotron.io", &["snapshots"], OWN),
     ("k0smotron.io", &["snapshots/status"], PATCH),
     ("", &["nodes"], WATCH),
-    // Only the volume tells whether it has left with a node.
+    // OpenShift names the user of restricted pods in annotations of their namespace.
+    ("", &["namespaces"], GET),
+    // Only the volume tells whether it has left with a node, and whether it honours `fsGroup`.
     ("", &["persistentvolumes"], GET),
+    ("storage.k8s.io", &["csidrivers"], GET),
     // Pods are created only as a dry run, before a changed pod template restarts one.
     ("", &["pods"], &["list", "watch", "create", "delete"]),
     // Only the log has the error of a scheduler or controller manager that exits.
@@ -177,6 +180,13 @@ fn for_versions(bundle: Bundle) -> Vec<Value> {
     all
 }
 
+/// The rights for the role of a store, limited to one name, so that no other ServiceAccount can be impersonated (S-14).
+fn for_web_identity(bundle: Bundle) -> Vec<Value> {
+    const RULES: [Rule; 2] = [("", &["serviceaccounts"], GET), ("", &["serviceaccounts/token"], CREATE)];
+    let names = [snapshot_access::SERVICE_ACCOUNT.to_owned()];
+    RULES.iter().filter(|_| bundle.runs().hosted()).map(|rule| named(rule, &names)).collect()
+}
+
 /// ServiceAccount, roles and bindings.
 pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     let suffix = bundle.suffix();
@@ -205,7 +215,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
             "metadata": { "name": manager },
-            "rules": rules(bundle).iter().map(rule).chain(for_versions(bundle)).collect::<Vec<_>>(),
+            "rules": rules(bundle).iter().map(rule).chain(for_web_identity(bundle)).chain(for_versions(bundle)).collect::<Vec<_>>(),
         }),
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",

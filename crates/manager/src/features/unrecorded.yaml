@@ -225,5 +225,9 @@ names:
   k0smotron.io/deletion-protection k0smotron.io/failed-domains k0smotron.io/features k0smotron.io/give-up-features
   k0smotron.io/join-token-endpoint k0smotron.io/keep-with-data k0smotron.io/last-good-image k0smotron.io/next-data-secret
   k0smotron.io/survey k0smotron.io/survey-requested
+# An older manager keeps the pods as they are. Its next template only needs more memory.
+- k0smotron.io/tuned
+# It has an effect only with spec.podSecurity.
+- k0smotron.io/pod-user
 # It has an effect only with spec.backup.before.
 - k0smotron.io/skip-snapshot

@@ -21,6 +21,7 @@ mod leadership;
 mod managed_infrastructure;
 mod manual;
 mod oldest;
+mod oversized;
 mod protection;
 mod shutdown;
 mod standalone;

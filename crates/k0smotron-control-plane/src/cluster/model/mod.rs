@@ -20,6 +20,7 @@ pub mod routes;
 pub mod served;
 pub mod space;
 pub mod storage;
+pub mod tuned;
 pub mod unpacked;
 pub mod wanted;
 

@@ -82,7 +82,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
         "priorityClassName": "p", "networkPolicy": {"enabled": false},
         "featureGates": {"CloudInitVars": false, "InPlaceUpdates": true}, "watchFilter": "w", "namespaces": ["x", "y"],
         "logLevel": "debug", "webhooks": {"certs": "files"}, "extraArgs": ["--concurrency=9"],
-        "extraEnv": [{"name": "E", "value": "1"}],
+        "extraEnv": [{"name": "E", "value": "1"}], "instanceLabels": "copy",
         "podSecurityContext": {"fsGroup": 1_000_680_000}, "securityContext": {"readOnlyRootFilesystem": false},
     });
     let all = by_name(rendered(&chart("k0smotron"), &values)?);
@@ -117,7 +117,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
     let args: Vec<_> = manager["args"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
     assert_eq!(
         args[3..].join(" "),
-        "--feature-gates=CloudInitVars=false,InPlaceUpdates=true --image-registry=example.com \
+        "--feature-gates=CloudInitVars=false,InPlaceUpdates=true --image-registry=example.com --instance-labels=copy \
          --leader-election-id=d41d8cd98f00b204e9800998ecf8427e.k0smotron.io --log-level=debug \
          --namespace=x,y --unpacked-k0s-image=example.com/u --watch-filter=w --webhook-certs=files \
          --concurrency=9"
