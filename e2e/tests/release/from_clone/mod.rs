@@ -28,7 +28,7 @@ async fn h140_docker_builds_a_k0s_image_that_any_user_can_launch() -> Result<()>
     let run =
         "docker run --rm --network none --user 1000650000 --cap-drop ALL --security-opt no-new-privileges";
     prints(developer, &format!("{run} k0s k0s-launcher k0s version"), "k0s version as 1000650000")?;
-    let start = "k0s controller; chmod 755 /var/lib/k0s; test -x /var/lib/k0s/bin/kine; \
+    let start = "k0s controller; test -x /var/lib/k0s/bin/kine; \
         stat -c %Y /usr/local/bin/k0s /usr/local/lib/k0s/* | uniq | wc -l | sed s/^/times=/";
     prints(developer, &format!("{run} k0s k0s-launcher sh -ec '{start}'"), "times=1\n")?;
     prints(developer, &format!("{build} --no-cache --tag offline images/k0s"), "lacks k0s-launcher")?;
