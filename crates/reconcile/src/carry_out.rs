@@ -33,15 +33,17 @@ struct Done {
 }
 
 impl<C: Controller> Driver<C> {
+    /// `live` is the status of the entry.
     pub(crate) async fn carry_out(
         &self,
-        key: &Key,
         entry: &Entry<C::Kind>,
+        live: Value,
         reconcile: &Reconcile<C::Kind>,
         observed: &C::Observed,
         mut plan: Plan<C::Status, C::Action>,
         writer: &Arc<Writer>,
     ) -> Result<Next, Failure> {
+        let key = &reconcile.key;
         let Done { changed, mut failures, outdated } =
             self.effects(entry, reconcile, observed, &plan, writer).await;
         // A uid cannot guard a write to the status, and a version would fail after every edit. So the cache tells whether
@@ -70,7 +72,6 @@ impl<C: Controller> Driver<C> {
         let progress = if rests && is_settled { Progress::Settled } else { Progress::Begun };
         self.remember(key, |memory| memory.progress = progress(entry.generation()));
         Self::explain_failures(&mut plan, &failures);
-        let live = status_of(&entry.fact)?;
         let object = reference::<C::Kind>(&entry.meta());
         self.publish_new(key, &object, &plan).await;
         if changed && !failed {
@@ -273,8 +274,16 @@ impl<C: Controller> Driver<C> {
 
 /// The status of an object; an empty one if there is none yet.
 pub(crate) fn status_of(object: &impl serde::Serialize) -> anyhow::Result<Value> {
-    let mut value = serde_json::to_value(object).context("cannot serialise an object of our own kind")?;
-    Ok(value.get_mut("status").map_or_else(|| Value::Object(serde_json::Map::new()), Value::take))
+    as_json(object).map(into_status)
+}
+
+pub(crate) fn as_json(object: &impl serde::Serialize) -> anyhow::Result<Value> {
+    serde_json::to_value(object).context("cannot serialise an object of our own kind")
+}
+
+/// The same as [`status_of`] for an object that is JSON already.
+pub(crate) fn into_status(mut object: Value) -> Value {
+    object.get_mut("status").map_or_else(|| Value::Object(serde_json::Map::new()), Value::take)
 }
 
 fn set(status: &mut Value, field: &str, value: Value) {

@@ -20,7 +20,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::Instrument;
 
 use crate::cache::Cache;
-use crate::carry_out::status_of;
+use crate::carry_out::{as_json, into_status, status_of};
 use crate::client::NoAnswer;
 use crate::clock;
 use crate::context::Context;
@@ -304,25 +304,25 @@ impl<C: Controller> Driver<C> {
 
     /// Steps 1 to 4 of a reconcile.
     async fn look(&self, key: &Key, entry: &Entry<C::Kind>, writer: &Arc<Writer>) -> Result<Next, Failure> {
-        let features = self.features(entry)?;
+        let object = as_json(&entry.fact)?;
+        let (features, status) = (self.features(entry, &object), into_status(object));
         // Before the pause, whose condition would replace the only trace of a rollback.
         if let Some(hold) = self.hold(key, &features).await? {
-            return self.report_hold(entry, &status_of(&entry.fact)?, &hold, writer).await;
+            return self.report_hold(entry, &status, &hold, writer).await;
         }
         if let Some(why) = self.paused(entry) {
             self.record_wait(key, None);
             if !C::REPORTS_PAUSE {
                 return Ok(Next::OnChange);
             }
-            let live = status_of(&entry.fact)?;
             let paused = pause::condition(Some(why));
-            self.write_condition(key, &live, entry.generation(), &paused, writer).await?;
+            self.write_condition(key, &status, entry.generation(), &paused, writer).await?;
             return Ok(Next::OnChange);
         }
         if let Some(next) = self.record_features(entry, &features, false, writer).await? {
             return Ok(next);
         }
-        let next = self.work(key, entry, writer).await?;
+        let next = self.work(key, entry, status, writer).await?;
         let settled = Progress::Settled(entry.generation());
         if C::REPORTS_PAUSE && self.remember(key, |memory| memory.progress == settled) {
             return Ok(self.record_features(entry, &features, true, writer).await?.unwrap_or(next));
@@ -331,7 +331,13 @@ impl<C: Controller> Driver<C> {
     }
 
     /// Steps 2 to 4.
-    async fn work(&self, key: &Key, entry: &Entry<C::Kind>, writer: &Arc<Writer>) -> Result<Next, Failure> {
+    async fn work(
+        &self,
+        key: &Key,
+        entry: &Entry<C::Kind>,
+        mut status: serde_json::Value,
+        writer: &Arc<Writer>,
+    ) -> Result<Next, Failure> {
         let live;
         let mut entry = entry;
         let mut reconcile = Reconcile {
@@ -350,6 +356,7 @@ impl<C: Controller> Driver<C> {
             let Some(read) = self.primary.get_live(key).await? else { return Ok(Next::OnChange) };
             live = read;
             entry = &live;
+            status = status_of(&entry.fact)?;
             if self.paused(entry).is_some() {
                 // The watch is about to deliver that, and the next reconcile reports it.
                 return Ok(self.look_again(key));
@@ -375,7 +382,7 @@ impl<C: Controller> Driver<C> {
         }
         self.context.metrics().step(C::NAME, plan.step);
         tracing::debug!(step = plan.step, message = plan.message, effects = plan.effects.len());
-        self.carry_out(key, entry, &reconcile, &observed, plan, writer).await
+        self.carry_out(entry, status, &reconcile, &observed, plan, writer).await
     }
 
     /// When to decide again after a decision that was based on outdated caches.

@@ -43,18 +43,17 @@ pub(crate) struct Features {
 }
 
 impl<C: Controller> Driver<C> {
-    pub(crate) fn features(&self, entry: &Entry<C::Kind>) -> anyhow::Result<Features> {
-        let object =
-            serde_json::to_value(&entry.fact).context("cannot serialise an object of our own kind")?;
+    /// `object` is the entry's fact as JSON.
+    pub(crate) fn features(&self, entry: &Entry<C::Kind>, object: &Value) -> Features {
         let paused = status::condition(&object["status"], PAUSED).unwrap_or(&Value::Null);
         // Controllers that handle a pause themselves name no Cluster.
         let labelled = || cluster_api::cluster_name(kube::Resource::meta(&entry.fact)).map(str::to_owned);
-        Ok(Features {
+        Features {
             records: self
                 .records(entry, self.controller.cluster_of(&entry.fact).or_else(labelled).as_deref()),
-            used: self.context.features().iter().copied().filter(|it| signs::uses(&object, it)).collect(),
+            used: self.context.features().iter().copied().filter(|it| signs::uses(object, it)).collect(),
             was_held: [UNKNOWN_FEATURE, FEATURE_PRUNED].iter().any(|it| paused["reason"] == it.name),
-        })
+        }
     }
 
     fn records<F>(&self, entry: &Entry<F>, cluster: Option<&str>) -> Records {
