@@ -31,12 +31,12 @@ impl Reader<'_> {
         Some(state)
     }
 
-    /// Whether the pod that should try a new image would be refused, so that waiting for it is in vain (H-142).
-    pub(super) async fn refuses_image_check(&self, seen: &Observed) -> bool {
-        let check = accepted::is_changing(seen).then(|| Situation::of(seen).ok()?.image_check).flatten();
-        let Some(check) = check.filter(|it| it.state == State::Due) else { return false };
-        let answer = self.reconcile.refusal_of_creation(&check.pod).await;
-        answer.is_ok_and(|refusal| refusal.is_some_and(|status| super::trial::is_refusal(&status)))
+    /// Why the pod that should try a new image would be refused (H-142).
+    pub(super) async fn try_image_check(&self, seen: &Observed) -> Option<String> {
+        let check = accepted::is_changing(seen).then(|| Situation::of(seen).ok()?.image_check)??;
+        let pod = (check.state == State::Due).then_some(check.pod)?;
+        let status = self.reconcile.refusal_of_creation(&pod).await.ok()??;
+        super::trial::is_refusal(&status).then(|| reconcile::redact(&status.message, &[]))
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.

@@ -1,7 +1,9 @@
 //! The pod that tries a new image. It comes and goes along with other steps.
 
+use std::time::Duration;
+
 use kube::ResourceExt as _;
-use reconcile::Effect;
+use reconcile::{Effect, Next};
 
 use super::{ClusterPlan, disrupt, until};
 use crate::cluster::decide::Step;
@@ -24,6 +26,10 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
         Some(ImageCheck { pod, state: State::Due }) => plan.independent.push(Effect::create(pod.clone())),
         Some(ImageCheck { state: State::Running(end), .. }) => {
             plan.next = plan.next.or_sooner(until(seen, *end));
+        }
+        // Quotas and policies are not watched.
+        Some(_) if seen.placement.image_check.refusal.is_some() => {
+            plan.next = plan.next.or_sooner(Next::In(Duration::from_mins(1)));
         }
         _ => {}
     }

@@ -138,16 +138,31 @@ fn h141_the_pod_is_restricted_has_the_new_pull_secrets_and_gets_no_requests_or_d
 #[test]
 fn h142_a_check_that_cannot_be_made_blocks_no_update_that_worked_without_it() {
     let mut refused = asked_for(SQLITE, UPDATE);
-    refused.placement.image_check.is_refused = true;
+    refused.placement.image_check.refusal = Some("exceeded quota".into());
     let mut not_serving = asked_for(SQLITE, UPDATE);
     not_serving.pods[0].fact.ready_since = None;
     let mut other_image = asked_for(SQLITE, UPDATE);
     other_image.operator.unpacked_k0s_image = None;
     let hanging = |change| later(reported(asked_for(SQLITE, change), &waiting("ContainerCreating")), 3600);
-    for (case, seen) in [refused, not_serving, other_image, hanging(UPDATE)].iter().enumerate() {
+    for (case, seen) in [&refused, &not_serving, &other_image, &hanging(UPDATE)].into_iter().enumerate() {
         assert!(!stays(seen) && created(seen).is_none(), "{case}: {:?}", effects(&plan(seen)));
     }
     assert!(stays(&hanging(SWITCH)) && up_to_date(&hanging(SWITCH)).1.contains("has not finished in time"));
+}
+
+#[test]
+fn h142_the_switch_waits_while_the_pod_of_its_check_is_refused() {
+    for storage in [SQLITE, ETCD] {
+        let mut seen = asked_for(storage, SWITCH);
+        seen.placement.image_check.refusal = Some("exceeded quota".into());
+        let (reason, message) = up_to_date(&seen);
+        assert!(
+            reason == "RolloutStalled" && message.contains("exceeded quota; allow that pod"),
+            "{message}"
+        );
+        assert!(stays(&seen) && created(&seen).is_none());
+        assert!(matches!(plan(&seen).next, reconcile::Next::In(delay) if delay.as_secs() <= 60));
+    }
 }
 
 #[test]

@@ -41,9 +41,8 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
     let live =
         seen.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
     let image = main_container(&template.body["spec"])["image"].as_str()?;
-    let is_restricted = seen.spec.is_restricted();
-    let is_untried =
-        live.fact.image().as_deref() != Some(image) || (is_restricted && !restricted::is_in(live));
+    let switches = seen.spec.is_restricted() && !restricted::is_in(live);
+    let is_untried = switches || live.fact.image().as_deref() != Some(image);
     if !is_untried || !is_own_build(seen, image) {
         return None;
     }
@@ -52,10 +51,15 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
     let pod = image_check::pod(wanted, &template.body, &live.fact, node);
     let facts = &seen.placement.image_check;
     // A check that has begun outlasts the serving pod, whose successor must still get the former template.
-    let state = match facts.pods.iter().find(|it| it.name == pod.name_any()) {
-        Some(found) => state_of(seen, found),
-        None if facts.is_refused => State::Over,
-        None => node.map(|_| State::Due)?,
+    let state = match (facts.pods.iter().find(|it| it.name == pod.name_any()), &facts.refusal) {
+        (Some(found), _) => state_of(seen, found),
+        // Any other change can be rolled back.
+        (None, Some(why)) if switches => State::Failed(format!(
+            "no pod restarts, because the pod that tries the image {image} is refused: {why}; allow that pod until the \
+             switch to spec.podSecurity: Restricted has begun"
+        )),
+        (None, Some(_)) => State::Over,
+        (None, None) => node.map(|_| State::Due)?,
     };
     Some(ImageCheck { pod, state })
 }
