@@ -12,7 +12,7 @@ use testbed::postgres::Postgres;
 use tokio::sync::Mutex;
 
 use super::processes::CONTROL_PLANE;
-use super::tenancy::Tenancy;
+use super::tenancy::{RANGE, Tenancy};
 use super::{restricted, sidecars_work, switch, with_all_sidecars_and_encryption};
 use crate::operations::disks::Disks;
 use crate::recovery::ask;
@@ -55,7 +55,7 @@ pub async fn keep_their_objects(tenancy: &Tenancy<'_>, usual: &str) -> Result<()
             ("restart", cluster) => Box::pin(cluster?.restarts()).await,
             ("images", cluster) => Box::pin(cluster?.outlives_unusable_images()).await,
             ("switch", cluster) => Box::pin(switch::to_restricted(cluster?)).await,
-            ("range", cluster) => Box::pin(switch::to_another_range(cluster?)).await,
+            ("range", cluster) => Box::pin(cluster?.follows_a_new_range()).await,
             ("back", cluster) => Box::pin(switch::back(cluster?)).await,
             _ => bail!("there is no such step; use {usual}"),
         }
@@ -149,7 +149,7 @@ impl LivedIn<'_> {
         if self.name == "etcd" { 3 } else { 0 }
     }
 
-    pub fn programs(&self) -> Vec<&str> {
+    fn programs(&self) -> Vec<&str> {
         [&CONTROL_PLANE[..], &[if self.name == "etcd" { "etcd" } else { "kine" }]].concat()
     }
 
@@ -213,11 +213,16 @@ impl LivedIn<'_> {
         let run = self.tenancy.run;
         let _outage = run.provokes(self.name, ANY);
         self.tenancy.enforce("restricted").await?;
-        let restart = async {
-            ask(run, &["delete", "pods", "-l", &format!("cluster={}", self.name), "--timeout=5m"]).await?;
-            self.is_whole("a restart").await
-        };
-        self.tenancy.has_no_privileges_during(&self.programs(), Box::pin(restart)).await
+        ask(run, &["delete", "pods", "-l", &format!("cluster={}", self.name), "--timeout=5m"]).await?;
+        self.tenancy.has_no_privileges_during(&self.programs(), Box::pin(self.is_whole("a restart"))).await
+    }
+
+    /// Pods with the former uid are refused from now on, but the files still belong to it.
+    async fn follows_a_new_range(&self) -> Result<()> {
+        self.tenancy.assign(self.tenancy.uid() + RANGE).await?;
+        // The API server compiles changed policies once a second.
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        self.restarts().await
     }
 
     /// A cluster that is not restricted yet asks for that together with the image.

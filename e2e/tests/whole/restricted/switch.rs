@@ -10,9 +10,9 @@ use testbed::process::{Guard, Lifetime, Program};
 
 use super::lived_in::LivedIn;
 use super::restricted;
-use super::tenancy::{RANGE, Tenancy};
+use super::tenancy::Tenancy;
 use crate::recovery::ask;
-use crate::support::{CLUSTER, TestRun, answer, pods};
+use crate::support::{TestRun, answer, pods};
 
 /// Only the newest manager in `e2e/upgrade-from` acts in the namespace during `work`. It runs as a process.
 pub async fn by_the_released_manager(
@@ -44,16 +44,6 @@ pub async fn to_restricted(cluster: &LivedIn<'_>) -> Result<()> {
     until_all_pods_name(run, cluster.name, &json!(cluster.tenancy.uid())).await?;
     cluster.is_whole("the switch").await?;
     cluster.restarts().await
-}
-
-/// A namespace gets another range when it is restored elsewhere, and the files keep their former owner.
-pub async fn to_another_range(cluster: &LivedIn<'_>) -> Result<()> {
-    let (tenancy, run) = (cluster.tenancy, cluster.tenancy.run);
-    tenancy.assign(tenancy.uid() + RANGE).await?;
-    // The manager would look at the namespace only minutes later.
-    run.annotate(CLUSTER, cluster.name, "example.com/uid", &tenancy.uid().to_string()).await?;
-    until_all_pods_name(run, cluster.name, &json!(tenancy.uid())).await?;
-    tenancy.has_no_privileges_during(&cluster.programs(), cluster.is_whole("a new range")).await
 }
 
 pub async fn back(cluster: &LivedIn<'_>) -> Result<()> {
