@@ -80,7 +80,9 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
     let manifest =
         json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": spec});
     let errors = serde_json::from_value::<HostedCluster>(manifest.clone())?.errors();
-    let message = ValidationError::join(&errors).replace("spec.podSecurity", "--restricted");
+    let message = ValidationError::join(&errors)
+        .replace(r#"spec.podSecurity: "Restricted":"#, "--restricted")
+        .replace("upgrade with spec.version first", "choose another --version");
     ensure!(errors.is_empty(), "{}", message.replace("spec.", "--"));
     Ok(manifest)
 }

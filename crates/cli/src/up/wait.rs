@@ -82,7 +82,14 @@ fn ensure_hope(hosted: &Value) -> Result<()> {
     let is_final = [reconciled::INVALID_SPEC, reconciled::VOLUMES_OF_FORMER_CLUSTER]
         .iter()
         .any(|it| refusal["reason"] == it.name);
-    ensure!(!is_final, "{}", text(refusal, "/message"));
+    let message = text(refusal, "/message");
+    let without_launcher = message.contains("needs k0s-launcher");
+    ensure!(!without_launcher, "--restricted needs the image with shared binaries; name it with --image");
+    ensure!(!is_final, "{message}");
+    ensure!(
+        !message.contains("set spec.podSecurity to Restricted"),
+        "the namespace admits no pods that run as root; add --restricted"
+    );
     // Other failures of a pull, such as a rate limit, pass. The words are those of containerd and of CRI-O.
     let problem = text(condition(hosted, available::TYPE), "/message");
     let is_missing = problem.contains("ImagePull")
@@ -99,6 +106,17 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_namespace_that_refuses_root_ends_the_wait_and_a_full_quota_does_not() {
+        let with = |message| {
+            let refusal = json!({"type": "Reconciled", "reason": "PodRefused", "message": message});
+            ensure_hope(&json!({"status": {"conditions": [refusal]}}))
+        };
+        let error = with("violates PodSecurity; set spec.podSecurity to Restricted").unwrap_err();
+        assert!(error.to_string().ends_with("add --restricted"));
+        assert!(with("exceeded quota").is_ok());
+    }
 
     #[test]
     fn a_missing_image_ends_the_wait_and_a_busy_registry_does_not() {

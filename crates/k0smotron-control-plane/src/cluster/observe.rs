@@ -127,8 +127,8 @@ impl Reader<'_> {
     async fn read_what_runs(&self, seen: &mut Observed) -> anyhow::Result<()> {
         self.read_unwatched_claim(seen).await?;
         seen.missing_pods = self.try_missing_pods(seen).await;
-        let Placement { user, image_check, .. } = std::mem::take(&mut seen.placement);
-        seen.placement = Placement { user, image_check, ..self.read_placement(seen).await };
+        let Placement { user, refuses_root, image_check, .. } = std::mem::take(&mut seen.placement);
+        seen.placement = Placement { user, refuses_root, image_check, ..self.read_placement(seen).await };
         self.read_members(seen).await?;
         self.read_survivors(seen).await?;
         self.read_databases(seen).await?;
@@ -137,7 +137,7 @@ impl Reader<'_> {
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
         self.read_health(seen);
-        seen.placement.image_check.is_refused = self.refuses_image_check(seen).await;
+        seen.placement.image_check.refusal = self.try_image_check(seen).await;
         self.keep_address_of_held_back_pods(seen).await?;
         self.try_routes(seen).await?;
         self.find_forbidden_hosts(seen);

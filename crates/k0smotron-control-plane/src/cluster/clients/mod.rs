@@ -54,8 +54,8 @@ pub(super) struct Memory {
     pub missing_pods: Option<MissingPods>,
     /// What it answered about the successors of pods that are due for a restart.
     pub refused_successors: Vec<RefusedSuccessor>,
-    /// The user of restricted pods, if their namespace could be read, and when that was tried.
-    pub pod_user: Option<(Option<PodUser>, Timestamp)>,
+    /// What the namespace has said: the user of restricted pods, and whether it refuses root. Then when it was asked.
+    pub namespace: Option<(Option<PodUser>, bool, Timestamp)>,
     /// The last handshake through the routes.
     pub attempt: Option<Attempt>,
     /// How far the current defragmentation is.

@@ -27,6 +27,9 @@ pub struct Placement {
     /// The user of restricted pods in their namespace, if that has been read. It does not depend on the nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<PodUser>,
+    /// That namespace is known to enforce the Pod Security level `restricted`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub refuses_root: bool,
     /// What is known of a new image on one of the nodes. It does not depend on reading them either.
     #[serde(skip)]
     pub image_check: ImageCheckFacts,
@@ -37,8 +40,8 @@ pub struct Placement {
 pub struct ImageCheckFacts {
     /// Their pods.
     pub pods: Vec<Seen<PodFact>>,
-    /// A quota or a policy refuses the pod that is due.
-    pub is_refused: bool,
+    /// Why a quota or a policy refuses the pod that is due.
+    pub refusal: Option<String>,
 }
 
 /// One node.

@@ -20,14 +20,20 @@ pub const LAUNCHER: &str = "k0s-launcher";
 /// What k0s uses in place of [`RUN_DIR`] if it is not root.
 const OWN_RUN_DIR: &str = "/var/lib/k0s/run";
 
-/// Keeps the way back to root open (H-135). There k0s gives the database to kine's user, but not the log beside it, which
-/// SQLite creates with the mode of the database. Only the owner can change that mode, so another user's database is replaced
-/// by a copy, in one rename. The directory keeps other users out.
-const SHARE_SQLITE: &str = r#"(
-  cd /var/lib/k0s
-  umask 027
+/// Sets `db` to the sqlite file, relative to the data directory.
+const FIND_SQLITE: &str = r#"  cd /var/lib/k0s
   db=$(sed -n "s|.*dataSource.*sqlite://\(file:\)*\([^?\"']*\).*|\2|p" /etc/k0s/k0s.yaml)
   db=${db:-db/state.db}
+"#;
+
+/// Undoes [`SHARE_SQLITE`] as root. There all components have the group of the directory, and only kine may write.
+const CLOSE_SQLITE: &str = r#"  for file in "$db" "$db"-*; do chown kube-apiserver "$file" 2> /dev/null && chmod 640 "$file" || true; done
+"#;
+
+/// Keeps the way back to root open, also for a rollback to a template without [`CLOSE_SQLITE`] (H-135). There k0s gives the
+/// database to kine's user, but not the log beside it, which SQLite creates with the mode of the database. Only the owner
+/// can change that mode, so another user's database is replaced by a copy, in one rename.
+const SHARE_SQLITE: &str = r#"  umask 027
   if [ ! -e "$db" ]; then
     [ -e manifests/k0s-telemetry/has-data ] || { mkdir -p "$(dirname "$db")"; touch "$db"; }
   elif [ ! -O "$db" ] && [ -z "$(find "$db" -perm -666)" ]; then
@@ -36,7 +42,6 @@ const SHARE_SQLITE: &str = r#"(
       { rm -f "$db.copy"; echo "cannot copy $db; enlarge the volume before you remove spec.podSecurity" >&2; }
   fi
   chmod 666 "$db" "$db"-* 2> /dev/null || true
-)
 "#;
 
 /// The user of the pods, if they are restricted.
@@ -48,6 +53,11 @@ pub fn user(wanted: &Wanted<'_>) -> Option<PodUser> {
 /// Whether the pod template of a StatefulSet is restricted.
 pub fn is_in(set: &Seen<SetFact>) -> bool {
     set.fact.template.contains(&format!("\"{POD_USER}\":"))
+}
+
+/// The IDs in a pod template, if it is restricted.
+pub fn user_in(template: &Value) -> Option<&str> {
+    template["metadata"]["annotations"][POD_USER].as_str()
 }
 
 /// Makes all containers of a pod template run as that user, without capabilities.
@@ -96,11 +106,21 @@ pub(super) fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
 /// The start script of k0s for such a pod. Unlike `/run`, its emptyDir outlives the container.
 pub(super) fn script(wanted: &Wanted<'_>, script: &str) -> String {
     let folders = format!("{DATA_DIR} {DATA_DIR}/db {DATA_DIR}/pki {0} {0}/jetstream", nats::DATA);
-    let share = if wanted.storage.is_in_pod() { SHARE_SQLITE } else { "" };
+    let share = with_sqlite(wanted, SHARE_SQLITE);
     let moved = script
         .replace(&format!("{RUN_DIR}/"), &format!("{OWN_RUN_DIR}/"))
         .replace(&format!("{RUN_DIR}."), &format!("{OWN_RUN_DIR}/k0s."));
     format!("{}rm -rf {OWN_RUN_DIR}/*\n{share}{moved}", check_access(wanted, &folders))
+}
+
+/// The lines for a pod with root in a cluster that may have been restricted before.
+pub(super) fn after_way_back(wanted: &Wanted<'_>) -> String {
+    let is_back = !wanted.spec.is_restricted() && wanted.origin.annotations.contains_key(POD_USER);
+    if is_back { with_sqlite(wanted, CLOSE_SQLITE) } else { String::new() }
+}
+
+fn with_sqlite(wanted: &Wanted<'_>, lines: &str) -> String {
+    if wanted.storage.is_in_pod() { format!("(\n{FIND_SQLITE}{lines})\n") } else { String::new() }
 }
 
 /// The lines that end a restricted pod which cannot use one of these folders. Without them, data that it cannot read would

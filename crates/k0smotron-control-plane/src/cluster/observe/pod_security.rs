@@ -3,12 +3,13 @@
 use anyhow::Context as _;
 use api::hosted::PodUser;
 use cluster_api::ValidationError;
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume};
 use k8s_openapi::api::storage::v1::CSIDriver;
 use kube::{Api, ResourceExt as _};
 
 use super::Reader;
+use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::pods::switch;
 
@@ -17,33 +18,47 @@ const RETRY: SignedDuration = SignedDuration::from_mins(5);
 /// The same while nothing serves: OpenShift annotates a namespace only after its creation.
 const RETRY_SOON: SignedDuration = SignedDuration::from_secs(10);
 
+const ENFORCED_LEVEL: &str = "pod-security.kubernetes.io/enforce";
+
 impl Reader<'_> {
-    /// The user of restricted pods in this namespace, if that can be read (H-132).
-    pub(super) async fn read_pod_user(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    /// What the namespace means for restricted pods, if it can be read (H-132).
+    pub(super) async fn read_namespace(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if !seen.spec.is_restricted() {
             return Ok(());
         }
         let delay = if seen.ready() > 0 { RETRY } else { RETRY_SOON };
-        let known = self.remember(|memory| memory.pod_user).filter(|(_, at)| seen.now < *at + delay);
-        if let Some((user, _)) = known {
-            seen.placement.user = user;
-            return Ok(());
-        }
-        let namespaces = Api::<Namespace>::all(self.hosted.context.client().clone());
-        let found = if_allowed(namespaces.get_metadata_opt(&seen.origin.namespace).await);
-        let namespace = found.context("cannot read the namespace")?;
-        seen.placement.user = namespace.map(|it| PodUser::assigned_by(it.annotations()).unwrap_or_default());
-        self.remember(|memory| memory.pod_user = Some((seen.placement.user, seen.now)));
+        let known = self.remember(|memory| memory.namespace).filter(|(.., at)| seen.now < *at + delay);
+        let answer = match known {
+            Some(known) => known,
+            None => Box::pin(self.ask_namespace(seen)).await?,
+        };
+        self.remember(|memory| memory.namespace = Some(answer));
+        (seen.placement.user, seen.placement.refuses_root, _) = answer;
         Ok(())
     }
 
-    /// An error if the spec switches pods whose volumes would keep their successors out (H-134).
+    async fn ask_namespace(&self, seen: &Observed) -> anyhow::Result<(Option<PodUser>, bool, Timestamp)> {
+        let namespaces = Api::<Namespace>::all(self.hosted.context.client().clone());
+        let found = if_allowed(namespaces.get_metadata_opt(&seen.origin.namespace).await);
+        let Some(namespace) = found.context("cannot read the namespace")? else {
+            return Ok((None, false, seen.now));
+        };
+        let user = PodUser::assigned_by(namespace.annotations()).unwrap_or_default();
+        let claims = seen.claims.iter().filter(|claim| !claim.fact.volume.is_empty()).collect();
+        // The recorded IDs stay while new ones would cost the data.
+        let costs_data = switch::has_pods_of_another_user(seen, user)
+            && (switch::data_ends_with_pod(seen) || self.volume_against_switch(claims).await?.is_some());
+        let refuses_root = namespace.labels().get(ENFORCED_LEVEL).is_some_and(|level| level == "restricted");
+        Ok((Some(user).filter(|_| !costs_data), refuses_root, seen.now))
+    }
+
+    /// An error if the volume of one of these PVCs would keep the pods of another user out (H-134).
     pub(super) async fn volume_against_switch(
         &self,
-        seen: &Observed,
+        claims: Vec<&Seen<ClaimFact>>,
     ) -> anyhow::Result<Option<ValidationError>> {
         let volumes = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
-        for claim in switch::claims_to_hand_over(seen) {
+        for claim in claims {
             let found = if_allowed(volumes.get_opt(&claim.fact.volume).await);
             let volume = found.with_context(|| format!("cannot read the volume of PVC {}", claim.name))?;
             let Some(volume) = volume.and_then(|it| it.spec) else { continue };
@@ -57,11 +72,13 @@ impl Reader<'_> {
 
     async fn fs_group_policy(&self, driver: Option<&str>) -> anyhow::Result<Option<String>> {
         let Some(name) = driver else { return Ok(None) };
-        let found =
-            if_allowed(Api::<CSIDriver>::all(self.hosted.context.client().clone()).get_opt(name).await);
-        Ok(found
-            .with_context(|| format!("cannot read CSIDriver {name}"))?
-            .and_then(|it| it.spec.fs_group_policy))
+        let found = Api::<CSIDriver>::all(self.hosted.context.client().clone()).get_opt(name).await;
+        // The kubelet uses the default also for a driver without such an object.
+        let policy = found.map(|driver| {
+            let own = driver.and_then(|driver| driver.spec.fs_group_policy);
+            own.or_else(|| Some("ReadWriteOnceWithFSType".to_owned()))
+        });
+        if_allowed(policy).with_context(|| format!("cannot read CSIDriver {name}"))
     }
 }
 

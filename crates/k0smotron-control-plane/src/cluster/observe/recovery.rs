@@ -16,6 +16,7 @@ use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
 use crate::cluster::objects::inventory;
+use crate::cluster::rules::pods::switch;
 use crate::cluster::rules::recovery::request;
 use crate::cluster::rules::spec::validation;
 
@@ -93,8 +94,8 @@ impl Reader<'_> {
     pub(super) async fn read_pending_snapshot(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let rotates =
             |ring: &pki::KeyringFact| !ring.rewritten || seen.spec.key_generation() > Some(ring.generation);
-        if seen.keyring().is_some_and(rotates) && (seen.spec.backup.is_some() || seen.data_record().is_some())
-        {
+        let waits = seen.keyring().is_some_and(rotates) || switch::hands_over_sqlite(seen);
+        if waits && (seen.spec.backup.is_some() || seen.data_record().is_some()) {
             seen.recovery.pending =
                 self.hosted.management.snapshots.pending(self.reconcile, &self.reconcile.key.name).await?;
         }

@@ -19,7 +19,6 @@ impl Reader<'_> {
             (seen.spec, seen.errors) = own;
         }
         self.read_routes(seen).await?;
-        self.read_pod_user(seen).await?;
         self.check_prefix(seen);
         let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
         // The name of a Secret becomes a part of a URL.
@@ -27,6 +26,7 @@ impl Reader<'_> {
         if is_readable {
             seen.source = read_source(client, namespace, &seen.spec).await?;
         }
+        self.read_namespace(seen).await?;
         if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
             return Ok(());
         }
@@ -52,10 +52,10 @@ impl Reader<'_> {
         {
             let is_read = is_readable && accepted.storage == seen.spec.storage;
             (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
-            self.read_pod_user(seen).await?;
             if !is_read {
                 seen.source = read_source(client, namespace, &seen.spec).await?;
             }
+            self.read_namespace(seen).await?;
         }
         Ok(())
     }

@@ -9,11 +9,12 @@ use api::hosted::PodUser;
 use serde_json::{Value, json};
 
 use super::settled::{ETCD, SQLITE, settled};
-use super::world::{changed, exposed, reconciled, running, with_keys, with_spec};
-use crate::cluster::model::facts::list;
+use super::world::{changed, effects, exposed, named, reconciled, running, with_keys, with_spec};
+use crate::cluster::model::facts::{ClaimFact, list};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::restricted::{self, POD_USER};
-use crate::cluster::rules::pods::{missing::Missing, switch};
+use crate::cluster::plan::plan;
+use crate::cluster::rules::pods::{missing::Missing, rollback, switch};
 use crate::cluster::rules::spec::validation;
 
 const RESTRICTED: &str = "podSecurity: Restricted\nimage: own/k0s";
@@ -160,7 +161,7 @@ fn h133_a_refused_pod_names_the_field() {
     }
     assert!(!remedy(&seen, r#"violates PodSecurity "baseline:latest": hostPath"#).contains("podSecurity"));
     seen.spec = with_spec(&format!("{SQLITE}\n{RESTRICTED}")).spec;
-    assert!(remedy(&seen, by_level).ends_with("allow the level baseline until it has"));
+    assert!(remedy(&seen, by_level).contains("has not happened; correct the spec"));
 }
 
 #[test]
@@ -201,6 +202,57 @@ fn h134_only_volumes_that_change_hands_must_honour_fs_group() {
         let error = switch::volume_error("a", &serde_json::from_value(volume.clone()).unwrap(), policy);
         assert_eq!(error.is_some(), is_refused, "{volume} {policy:?}");
     }
+}
+
+/// A cluster with sqlite whose StatefulSet has just got the restricted template.
+fn switching_sqlite() -> Observed {
+    let mut seen = settled(&format!("{SQLITE}\n{ON_A_PVC}\nimage: own/k0s"));
+    let bound = ClaimFact { phase: "Bound".into(), volume: "volume".into(), ..ClaimFact::default() };
+    seen.claims.push(named(&seen, "kmc-one-kmc-one-0", bound));
+    reconciled(changed(seen, &format!("{SQLITE}\n{ON_A_PVC}\n{RESTRICTED}")))
+}
+
+#[test]
+fn h134_sqlite_changes_hands_only_when_no_snapshot_has_its_volume_mounted() {
+    let restarts = |seen: &Observed| effects(&plan(seen)).contains(&"delete Pod kmc-one-0".to_owned());
+    let mut seen = switching_sqlite();
+    assert!(restarts(&seen), "{:?}", effects(&plan(&seen)));
+    seen.recovery.pending = Some("snapshot".into());
+    assert!(!restarts(&seen));
+    seen.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
+    assert!(restarts(&seen));
+}
+
+#[test]
+fn h134_a_pod_that_may_recover_does_not_give_way_to_one_that_is_refused() {
+    let mut seen = running(switching_sqlite());
+    (seen.pods[0].fact.ready_since, seen.pods[0].fact.running_since) = (None, None);
+    seen.pods[0].fact.problem = Some("Error (exit code 1)".into());
+    seen.placement.refuses_root = true;
+    let mut seen = reconciled(seen);
+    assert!(seen.sets().all(restricted::is_in) && rollback::remedy(&seen).contains("level baseline"));
+    seen.placement.refuses_root = false;
+    assert!(!reconciled(seen.clone()).sets().any(restricted::is_in), "{:?}", effects(&plan(&seen)));
+}
+
+#[test]
+fn h132_new_ids_would_cost_a_database_on_an_empty_dir_only_while_its_pod_exists() {
+    let mut seen = started(&format!("{SQLITE}\n{RESTRICTED}"), None);
+    seen.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
+    let other = PodUser { user: 5000, group: 5000 };
+    assert!(switch::data_ends_with_pod(&seen) && switch::has_pods_of_another_user(&seen, other));
+    assert!(!switch::has_pods_of_another_user(&seen, PodUser::default()));
+    seen.pods.clear();
+    assert!(!switch::has_pods_of_another_user(&seen, other));
+}
+
+#[test]
+fn h135_only_a_cluster_that_was_restricted_closes_its_database_again() {
+    let (spec, closes) = (format!("{SQLITE}\n{ON_A_PVC}\nimage: own/k0s"), "chmod 640");
+    assert!(!templates(&started(&spec, None))[0].to_string().contains(closes));
+    let restricted = started(&format!("{SQLITE}\n{ON_A_PVC}\n{RESTRICTED}"), Some(PodUser::default()));
+    assert!(!templates(&restricted)[0].to_string().contains(closes));
+    assert!(templates(&changed(restricted, &spec))[0].to_string().contains(closes));
 }
 
 /// Runs what precedes the usual script, in this folder, with another answer to one of its tests.

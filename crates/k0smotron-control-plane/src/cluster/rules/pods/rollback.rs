@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::failure::{self, START_TIMEOUT};
+use super::switch;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret, main_container};
 use crate::cluster::model::observed::Observed;
@@ -93,7 +94,8 @@ pub fn guard(seen: &Observed, which: Set, mut chosen: Template, held_back: bool)
     };
     let is_down =
         mode::is_down(seen) || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
-    if let Some(cause) = failure::of(seen, which, &good.body).filter(|_| is_down && !next.is_new) {
+    let may_return = is_down && !next.is_new && !switch::bars_return(seen, &next.body, &good.body);
+    if let Some(cause) = failure::of(seen, which, &good.body).filter(|_| may_return) {
         let LastGood { body, mut annotations } = good;
         let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
         annotations.insert(FAILED.to_owned(), json!(failed).to_string());
@@ -146,7 +148,13 @@ pub fn frees_enough(set: &Seen<SetFact>, shortage: Shortage<'_>) -> bool {
 /// What to append to the problem of a pod that cannot start.
 pub fn remedy(seen: &Observed) -> &'static str {
     let has_way_back = seen.sets().any(|set| set.annotation(LAST_GOOD).or(set.annotation(FAILED)).is_some());
-    if has_way_back || seen.ready() > 0 || seen.status.version.is_none() {
+    let is_barred = |set: &Seen<SetFact>| {
+        read::<LastGood>(set, LAST_GOOD)
+            .is_some_and(|good| switch::bars_return(seen, &set.fact.template(), &good.body))
+    };
+    if seen.ready() == 0 && seen.sets().any(is_barred) {
+        "; correct the spec, or let the namespace allow the Pod Security level baseline so that the former pods come back"
+    } else if has_way_back || seen.ready() > 0 || seen.status.version.is_none() {
         ""
     } else {
         "; no rollback is possible, so if a change caused this, correct the spec"

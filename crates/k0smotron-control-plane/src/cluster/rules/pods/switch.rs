@@ -3,13 +3,16 @@
 
 use api::Image;
 use api::defaults::K0S_IMAGE;
+use api::hosted::PodUser;
 use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec};
+use serde_json::Value;
 
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
-use crate::cluster::objects::restricted;
+use crate::cluster::objects::restricted::{self, POD_USER};
 use crate::cluster::rules::storage::database_in_pod;
 
 const FIELD: &str = "spec.podSecurity";
@@ -30,16 +33,42 @@ pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
             errors.push(ValidationError::new(FIELD, "Restricted", remedy));
         }
     }
-    if seen.control_plane.as_ref().is_some_and(|set| switches(seen, set))
-        && wanted.loses_data_with_its_pod()
-        && seen.has_served()
-        && !database_in_pod::is_on_another_volume(seen)
-    {
+    if seen.control_plane.as_ref().is_some_and(|set| switches(seen, set)) && data_ends_with_pod(seen) {
         let remedy = "cannot change, because the database is on an emptyDir and would end with the pod; set it back, or \
                       create a new cluster";
         errors.push(ValidationError::new(FIELD, "", remedy));
     }
     errors
+}
+
+/// Whether a restart would cost the database.
+pub fn data_ends_with_pod(seen: &Observed) -> bool {
+    seen.storage().location() == Location::Pod
+        && seen.has_served()
+        && !database_in_pod::is_on_another_volume(seen)
+}
+
+/// Whether restricted pods exist with other IDs than these. Nobody has asked for that change, so it must cost no data.
+pub fn has_pods_of_another_user(seen: &Observed, user: PodUser) -> bool {
+    let mut users = seen.pods.iter().chain(&seen.etcd_pods).filter_map(|pod| pod.annotation(POD_USER));
+    users.any(|text| PodUser::parse(text) != Some(user))
+}
+
+/// Whether the successor of the pod with sqlite needs the kubelet to apply `fsGroup`. For a `local` volume it does so only
+/// if no other pod has that mounted, such as the Job of a Snapshot.
+pub fn hands_over_sqlite(seen: &Observed) -> bool {
+    let set = seen.control_plane.as_ref().filter(|set| seen.storage().is_in_pod() && restricted::is_in(set));
+    set.is_some_and(|set| {
+        let template = set.fact.template();
+        seen.pods.iter().any(|pod| pod.annotation(POD_USER) != restricted::user_in(&template))
+    })
+}
+
+/// Whether the namespace would refuse the pods of a former template, while those of the present one may still recover.
+pub fn bars_return(seen: &Observed, present: &Value, former: &Value) -> bool {
+    seen.placement.refuses_root
+        && restricted::user_in(present).is_some()
+        && restricted::user_in(former).is_none()
 }
 
 fn switches(seen: &Observed, set: &Seen<SetFact>) -> bool {
@@ -94,7 +123,8 @@ pub fn remedy(seen: &Observed, is_restricted: bool, refusal: &str) -> Option<&'s
         }
         (true, _) => "remove that from spec.podTemplate or spec.patches",
         (false, true) => {
-            "the switch to spec.podSecurity: Restricted has not happened, so allow the level baseline until it has"
+            "the switch to spec.podSecurity: Restricted has not happened; correct the spec, retry with a new value of the \
+             annotation k0smotron.io/restart-at, or allow the level baseline"
         }
         (false, false) if by_openshift || refusal.contains("PodSecurity \"restricted") => {
             "set spec.podSecurity to Restricted, or allow the level baseline in the namespace"
