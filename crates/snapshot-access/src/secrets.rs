@@ -90,11 +90,7 @@ impl Snapshots {
     }
 
     /// The same without a session.
-    pub(crate) async fn open_keys(
-        &self,
-        namespace: &str,
-        name: &str,
-    ) -> anyhow::Result<Result<Opened, String>> {
+    pub async fn open_keys(&self, namespace: &str, name: &str) -> anyhow::Result<Result<Opened, String>> {
         let api = Api::<Snapshot>::namespaced(self.context.client().clone(), namespace);
         let found = if reconcile::is_object_name(name) { api.get_opt(name).await } else { Ok(None) };
         let found = found.with_context(|| format!("cannot read Snapshot {namespace}/{name}"))?;

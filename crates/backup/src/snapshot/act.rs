@@ -30,6 +30,8 @@ use crate::retention;
 const LONGEST_FAILURE: usize = 2048;
 /// A Snapshot that waits longer for an STS gives up its slot, so that those of other clusters go on.
 const SLOW_STS: Duration = Duration::from_secs(1);
+/// For so long after it was taken, a file in the bucket is not given up for want of a session.
+const FOR_SESSION: Duration = Duration::from_mins(10);
 
 struct Actor<'a> {
     taker: &'a Taker,
@@ -286,7 +288,14 @@ impl Actor<'_> {
             self.taker.slots.release(&self.reconcile.key);
             asked.await
         };
-        Ok(store.map_err(|why| Refusal(ROLE_UNAVAILABLE, why))?)
+        let record = self.seen.record.as_ref().map(|(record, _)| record);
+        let is_uploaded = record.is_some_and(|it| matches!(it.stage, Stage::ReadBack | Stage::StoreManifest));
+        let taken_at = record.and_then(|it| it.draft.taken_at.as_ref());
+        let waits = is_uploaded && taken_at.is_some_and(|at| self.seen.now < at.0 + FOR_SESSION);
+        store.map_err(|why| {
+            self.taker.slots.release(&self.reconcile.key);
+            if waits { anyhow::Error::msg(why) } else { Refusal(ROLE_UNAVAILABLE, why).into() }
+        })
     }
 
     async fn identities(&self, stored: &Stored) -> anyhow::Result<Identities> {

@@ -42,7 +42,7 @@ pub struct Run {
     /// Why the last check failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// When the check is repeated.
+    /// When the check is repeated, or the wait for a session to delete the copy ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry: Option<Timestamp>,
 }
@@ -112,6 +112,8 @@ pub struct Facts {
     pub has_original: bool,
     /// Why no Job or URL can be made for the running restore.
     pub inaccessible: Option<String>,
+    /// The cause is that the role of its store gets no session, which may pass.
+    pub lacks_session: bool,
     /// Why its Snapshot does not fit.
     pub misfit: Option<String>,
     /// A Secret with a CA or the service account key is missing.

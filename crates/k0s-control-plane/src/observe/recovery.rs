@@ -45,13 +45,15 @@ pub async fn observe(
         let action = keys::check(&as_if_new, &observed.secrets, observed.now).action;
         facts.lacks_keys = matches!(action, Some(keys::Action::GenerateCas(_)));
     }
-    let source = snapshots.open(observed.namespace(), &run.snapshot).await?;
+    let source = snapshots.open_keys(observed.namespace(), &run.snapshot).await?;
     match snapshots.image().await?.and(source) {
         Err(why) => facts.inaccessible = Some(why),
         Ok(source) => {
             facts.sealed = source.keyring.as_ref().map(|it| it.fact().clone());
             facts.misfit = misfit(observed, &source.stored)
                 .or_else(|| keys::conflict(&source.keys, observed.cluster_name(), &observed.secrets));
+            facts.inaccessible = snapshots.with_session(observed.namespace(), source.store).await.err();
+            facts.lacks_session = facts.inaccessible.is_some();
         }
     }
     Ok(facts)

@@ -219,6 +219,20 @@ fn a_restore_whose_founder_fails_can_start_over() {
 }
 
 #[test]
+fn a_short_outage_of_the_sts_leaves_no_copy_and_a_long_one_ends_the_restore() {
+    let mut observed = founding();
+    confirm(&mut observed);
+    (observed.recovery.inaccessible, observed.recovery.lacks_session) = (Some("no answer".into()), true);
+    assert!(advance(&mut observed).is_empty());
+    let mut answered = observed.clone();
+    (answered.recovery.inaccessible, answered.recovery.lacks_session) = (None, false);
+    assert_eq!(advance(&mut answered), [Action::StartDiscard]);
+    observed.now += jiff::SignedDuration::from_mins(2);
+    assert!(plan(&observed).events.iter().any(|it| it.reason == "TemporaryCopyLeft"));
+    assert_eq!(advance(&mut observed), [Action::RemoveRemains]);
+}
+
+#[test]
 fn lost_controllers_name_the_newest_snapshot() {
     let mut observed = asking(3);
     (observed.recovery.newest, observed.workload) =

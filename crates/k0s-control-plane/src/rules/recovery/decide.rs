@@ -21,7 +21,7 @@ pub enum Step {
     StartCopy,
     /// The Job says this.
     WaitForCopy(String),
-    /// Record why the Job has failed.
+    /// Record why the Job has failed, or cannot start.
     RecordFailure(String),
     /// Record the checksum of the copy.
     RecordCopy(String),
@@ -62,7 +62,7 @@ impl Step {
 /// 5. The Machines are released without a leave. When they are gone, the keyring gets the keys of the Snapshot, and
 ///    the first controller is created.
 /// 6. It has started: delete the objects of former controllers, before anybody joins.
-/// 7. Delete the copy. A failure of that is only reported.
+/// 7. Delete the copy. A failure of that is only reported, but a session is waited for briefly.
 pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
     let own = &observed.recovery;
     if let Some(why) = &own.unreadable {
@@ -94,6 +94,10 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
         Phase::Founding if !observed.awaits_founder() && Members::of(facts).is_some() => Step::Tidy,
         Phase::Founding => Step::Found,
         Phase::Discarding => match own.discard.as_ref().map(|job| &job.outcome) {
+            None if own.lacks_session && run.retry.is_none() => {
+                Step::RecordFailure(own.inaccessible.clone().unwrap_or_default())
+            }
+            None if own.lacks_session && Some(observed.now) < run.retry => Step::WaitForDiscard,
             None if own.inaccessible.is_some() => Step::End(own.inaccessible.clone()),
             None => Step::StartDiscard,
             Some(Outcome::Running { .. }) => Step::WaitForDiscard,

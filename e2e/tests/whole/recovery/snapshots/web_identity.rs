@@ -27,6 +27,7 @@ use crate::warnings::ANY;
 
 const MANAGER: &str = "k0smotron-controller-manager-control-plane";
 const ACCOUNT: &str = "k0smotron-backup";
+const JOB: &str = "k0smotron.io/snapshot-job";
 const UNAVAILABLE: &str = "RoleUnavailable";
 /// The cluster in the other namespace.
 const STALL: &str = "stall";
@@ -72,6 +73,7 @@ pub async fn backups_need_no_stored_key(run: &TestRun) -> Result<()> {
             hosted_ready(run, SHOP, 1, 1).await?;
             census.is_the_same("a restore with a role").await
         }
+        "interruption" => tenants.an_uploaded_file_waits_for_a_session().await,
         "write" => tenants.the_other_namespace_cannot_write().await,
         "read" => tenants.the_other_namespace_cannot_read().await,
         "outage" => tenants.a_silent_sts_delays_no_other_tenant().await,
@@ -83,7 +85,9 @@ pub async fn backups_need_no_stored_key(run: &TestRun) -> Result<()> {
         }
         _ => bail!("there is no such step"),
     };
-    let result = steps(run, "set-up,schedule,restore,write,read,outage,machines,expiry,deletion", step).await;
+    let result =
+        steps(run, "set-up,schedule,restore,interruption,write,read,outage,machines,expiry,deletion", step)
+            .await;
     set_sts(run, ["", AUDIENCE, ""]).await?;
     result?;
     delete_namespace(run).await
@@ -141,7 +145,7 @@ impl Tenants<'_> {
     /// The name of a Snapshot that is being uploaded, and the URL with which its Job would probe the bucket.
     async fn next_upload(&self) -> Result<(String, String)> {
         answer("a Job uploads", || async {
-            for secret in self.run.list(SECRET, "k0smotron.io/snapshot-job").await? {
+            for secret in self.run.list(SECRET, JOB).await? {
                 let task =
                     BASE64_STANDARD.decode(secret["data"]["task.json"].as_str().unwrap_or_default())?;
                 if let Some(url) = serde_json::from_slice::<Value>(&task)?["action"]["Take"]["probe"].as_str()
@@ -194,6 +198,19 @@ impl Tenants<'_> {
         ask(run, &["create", "serviceaccount", ACCOUNT]).await?;
         ensure!(notes.contains("create serviceaccount") && notes.contains("data is unchanged"), "{notes}");
         shown(run, &user, &restore).await.map(drop)
+    }
+
+    async fn an_uploaded_file_waits_for_a_session(&self) -> Result<()> {
+        let run = self.run;
+        let _waiting = run.provokes(SHOP, ANY);
+        eventually("no Job is left", || async { Ok(run.list(SECRET, JOB).await?.is_empty()) }).await?;
+        let (snapshot, _) = self.next_upload().await?;
+        ask(run, &["delete", "serviceaccount", ACCOUNT]).await?;
+        let is_named = |it: &Value| it["status"].to_string().contains("create serviceaccount");
+        let waiting = run.until(SNAPSHOT, &snapshot, "it names the cause", is_named).await;
+        ask(run, &["create", "serviceaccount", ACCOUNT]).await?;
+        run.log(&waiting?["status"]["conditions"].to_string());
+        run.until_true(SNAPSHOT, &snapshot, "Ready").await.map(drop)
     }
 
     /// It has the same role, the same identity and its own ServiceAccount.
