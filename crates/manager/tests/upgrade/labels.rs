@@ -10,7 +10,7 @@ const INSTANCE: &str = "app.kubernetes.io/instance";
 const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 const ROOT_OWNER: &str = "remote-root-owner";
 const PVCS: &str = "persistentvolumeclaims";
-/// The kinds that get copies. Pods are not among them.
+/// The kinds that get copies, and PVCs, which must get none. Pods are not among them.
 const GENERATED: [&str; 8] = [
     "secrets",
     "configmaps",
@@ -29,10 +29,10 @@ pub fn is_expected(change: &Change, releases: [&Release; 2]) -> bool {
     let mut fields = ["/metadata/labels/", "/metadata/annotations/"].into_iter();
     let Some(key) = fields.find_map(|field| change.path.strip_prefix(field)) else { return false };
     let [before, after] = releases.map(|it| {
-        (it.copies_all_labels() && change.object.0 != PVCS)
-            || (it.copies_instance_labels && [INSTANCE, MANAGED_BY].contains(&key))
+        it.copies_all_labels() || (it.copies_instance_labels && [INSTANCE, MANAGED_BY].contains(&key))
     });
-    GENERATED.contains(&&*change.object.0) && is_tracking(key) && before != after
+    let kind = &*change.object.0;
+    GENERATED.contains(&kind) && kind != PVCS && is_tracking(key) && before != after
 }
 
 /// The generated objects whose labels do not follow the setting.
@@ -42,9 +42,9 @@ pub fn findings(objects: &Snapshot, is_on: bool) -> Vec<String> {
     for (id, object) in objects.iter().filter(|(id, _)| GENERATED.contains(&&*id.0) && id.1 != "k0smotron") {
         let metadata = &object["metadata"];
         let mut owners = metadata["ownerReferences"].as_array().into_iter().flatten();
-        let is_hosted = owners.any(|owner| OWNERS.iter().any(|name| owner["name"] == *name))
-            || id.2 == ROOT_OWNER
-            || (id.0 == PVCS && metadata["labels"]["cluster"] == WITH_VOLUME);
+        let is_hosted =
+            owners.any(|owner| OWNERS.iter().any(|name| owner["name"] == *name)) || id.2 == ROOT_OWNER;
+        let is_hosted = is_hosted && id.0 != PVCS;
         let is_pooled = id.0.ends_with("machines") && id.1 == "tunnel";
         for (key, is_copied) in [(INSTANCE, is_hosted || is_pooled), (MANAGED_BY, is_hosted)] {
             let label = &metadata["labels"][key];

@@ -43,13 +43,9 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
             }));
         }
     }
-    for it in seen.claims.iter().filter(|&it| has_any(it) && origin.has_labelled(it)) {
-        effects.extend(match origin.go {
-            // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
-            Some(_) => patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it),
-            // An apply removes only what an earlier one has set, and leaves the user's own labels.
-            None => Some(super::objects::label(seen, it)),
-        });
+    // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
+    for it in seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it)) {
+        effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
     }
     effects
 }
