@@ -58,8 +58,8 @@ reasons! {
         }
         ROLE_UNAVAILABLE "RoleUnavailable" {
             meaning: "The store's Secret names a role, and the manager gets no session for it from the STS.",
-            next: "This Snapshot is not tried again; a schedule creates another one.",
-            remedy: "Remove the cause that the message names. Without a schedule, then run `kubectl k0smotron backup`.",
+            next: "The manager tries the role again. A Snapshot that has failed stays so; a schedule creates another one.",
+            remedy: "Remove the cause that the message names. After a failed Snapshot without a schedule, run `kubectl k0smotron backup`.",
         }
         JOB_FAILED "JobFailed" {
             meaning: "The database could not be copied, uploaded or read back.",

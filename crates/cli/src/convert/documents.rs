@@ -95,13 +95,19 @@ impl Document<'_> {
 
     fn as_yaml(&self, value: &Value) -> Result<String> {
         // In a template for clusterctl, the quotes in `"${NAME}"` decide the type of the value.
-        let is_quoted_variable = |text: &str| {
-            text.contains("${") && ['"', '\''].iter().any(|it| self.text.contains(&format!("{it}{text}{it}")))
-        };
-        let text = kubectl_yaml::write_quoting(value, &is_quoted_variable)?;
+        let text = kubectl_yaml::write_quoting(value, &|text| text.contains("${") && self.has_as_string(text))?;
         let is_same = kubectl_yaml::read(&text, usize::MAX)?.values == std::slice::from_ref(value);
         ensure!(is_same, "its YAML would have other values; please report this, and convert it by hand");
         Ok(text)
+    }
+
+    /// Whether the source marks this text as a string: by quotes, perhaps with escapes, or as the only line of a block.
+    fn has_as_string(&self, text: &str) -> bool {
+        let lines = || self.text.lines().map(str::trim);
+        let begins_block = |line: &str| line.ends_with("|-") || line.ends_with(">-");
+        ['"', '\''].iter().any(|it| self.text.contains(&format!("{it}{text}{it}")))
+            || lines().zip(lines().skip(1)).any(|(head, line)| line == text && begins_block(head))
+            || (text.contains(['"', '\'', '\\']) && !text.contains('\n') && !self.text.contains(text))
     }
 
     /// kubectl reads these in silence, but in a replaced file nobody could correct them.

@@ -33,6 +33,19 @@ fn our_documents_are_converted_and_all_others_keep_their_text() {
 }
 
 #[test]
+fn a_variable_of_clusterctl_in_a_block_or_beside_escapes_stays_a_string() {
+    for (source, written) in [
+        ("|-\n    ${V}", r#""${V}""#),
+        (">-\n    ${V}", r#""${V}""#),
+        ("'it''s ${V}'", r#""it's ${V}""#),
+        (r#""say \"${V}\"""#, r#""say \"${V}\"""#),
+    ] {
+        let text = documents(&OURS.replace("spec:\n", &format!("spec:\n  version: {source}\n")), false).unwrap();
+        assert!(text.contains(&format!("version: {written}\n")), "{source}: {text}");
+    }
+}
+
+#[test]
 fn variables_of_clusterctl_keep_their_quotes_and_get_none() {
     let flags = format!("controllerPlaneFlags: ${{FLAGS:=[{}b]}}\n", "a, ".repeat(50));
     let fields = format!("spec:\n  replicas: ${{COUNT:=1}}\n  version: \"${{VERSION}}\"\n  {flags}");

@@ -92,6 +92,8 @@ pub enum Blocker {
     EtcdRestarting,
     /// A component that works in an outdated pod fails in a new one, or has not started there yet.
     ComponentsUnproven,
+    /// The Job of a Snapshot may have the volume mounted, so the kubelet would not open it to the next pod's user.
+    VolumeInUse,
     SurgeEnding,
     SecondPodUnsafe,
     WindowClosed,
@@ -127,6 +129,7 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::MemberWaiting,
     Blocker::EtcdRestarting,
     Blocker::ComponentsUnproven,
+    Blocker::VolumeInUse,
     Blocker::SurgeEnding,
     Blocker::SecondPodUnsafe,
     Blocker::WindowClosed,
@@ -178,6 +181,7 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
                     MemberWaiting,
                     EtcdRestarting,
                     ComponentsUnproven,
+                    VolumeInUse,
                     WindowClosed,
                 ])
         }

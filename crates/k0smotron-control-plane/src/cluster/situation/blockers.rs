@@ -9,7 +9,7 @@ use crate::cluster::rules::mode;
 use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::permits::{self, Blocker, Disruption, Permit, Set};
 use crate::cluster::rules::pods::rollout::Restart;
-use crate::cluster::rules::pods::{hibernation, surge, upgrade, window};
+use crate::cluster::rules::pods::{hibernation, surge, switch, upgrade, window};
 use crate::cluster::rules::storage::{database_in_pod, deleted};
 
 impl Situation<'_> {
@@ -68,6 +68,7 @@ impl Situation<'_> {
                 !matches!(self.etcd_restart.0, Restart::Nothing | Restart::OutsideWindow(_))
             }
             Blocker::ComponentsUnproven => self.halt().is_some(),
+            Blocker::VolumeInUse => seen.recovery.pending.is_some() && switch::hands_over_sqlite(seen),
             Blocker::SurgeEnding => surge::check_ends(seen, self.template.as_ref()),
             Blocker::SecondPodUnsafe => database_in_pod::forbids_second_pod(seen),
             Blocker::WindowClosed => {

@@ -85,11 +85,11 @@ fn without_a_record_data_is_never_started_as_a_new_cluster() {
 
 /// A backup selects by these labels.
 #[test]
-fn h147_existing_pvcs_get_the_labels_of_their_cluster_and_no_pod_changes() {
+fn h147_existing_pvcs_get_only_the_name_of_their_cluster_and_no_pod_changes() {
     const NAME: &str = "cluster.x-k8s.io/cluster-name";
     let before = settled(ETCD);
     let mut seen = before.clone();
-    let labels = [(NAME, "one"), ("app", "shop"), ("helm.toolkit.fluxcd.io/name", "one")];
+    let labels = [(NAME, "one"), ("app", "shop"), ("example.com/argo-application", "one")];
     seen.origin.labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
     seen.claims[1].labels.insert(NAME.into(), "other".into());
     seen.claims[2].labels.insert("k0smotron.io/cluster-uid".into(), "former".into());

@@ -45,8 +45,10 @@ pub async fn waits_for_a_slow_cluster(run: &TestRun, pool: &Pool) -> Result<()> 
     let _key_is_missing = run.provokes(REMOTE, &["SSHKeyMissing"]);
     run.apply(&[flux.object(RELEASE, REMOTE, &spec)]).await?;
 
-    run.until(RELEASE, REMOTE, "it installs", |it| it["status"]["lastAttemptedReleaseAction"] == "install")
-        .await?;
+    // Flux writes `lastAttemptedReleaseAction` only when the action has ended.
+    let installs =
+        |it: &serde_json::Value| it["status"]["conditions"].to_string().contains("Running 'install' action");
+    run.until(RELEASE, REMOTE, "it installs", installs).await?;
     tokio::time::sleep(LATE).await;
     let waiting = run.get(RELEASE, REMOTE).await?;
     let is_undecided =

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
-use crate::cluster::model::labels::{CLUSTER_UID, COMPONENT, Component};
+use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Storage;
@@ -139,7 +139,8 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
 /// templates cannot change (H-147). The StatefulSet has given them those of its selector.
 pub fn labels(seen: &Observed) -> BTreeMap<String, String> {
     let mut labels = seen.origin.labels(Component::ControlPlane);
-    labels.retain(|key, _| !["app", "cluster", "component", COMPONENT].contains(&&**key));
+    // A PVC has no owner, so Argo CD would prune it for any label by which a site tracks its objects.
+    labels.retain(|key, _| [cluster_api::names::LABEL_CLUSTER_NAME, CLUSTER_UID].contains(&&**key));
     labels
 }
 
