@@ -151,7 +151,7 @@ fn is_qualified_name(text: &str) -> bool {
 fn names_in_code() -> Result<BTreeSet<String>> {
     let (mut names, mut paths) = (BTreeSet::new(), vec![manual::file("crates")]);
     while let Some(path) = paths.pop() {
-        if ["tests", "tests.rs", "testbed", "tools", "quickstart"].iter().any(|it| path.ends_with(it)) {
+        if ["tests", "tests.rs"].iter().any(|it| path.ends_with(it)) {
             continue;
         }
         if path.is_dir() {

@@ -11,7 +11,7 @@ const GO_PROJECT: &str = "k0sproject/k0smotron";
 
 /// The text files of the project, by path. This one is left out, because it has bad examples.
 fn texts(top: &Path) -> BTreeMap<String, String> {
-    let roots = ".ci .github bench charts clusterctl crates docs e2e hack images install templates \
+    let roots = ".ci .github bench charts clusterctl crates dev docs e2e hack images install templates \
                  CONTRIBUTING.md Cargo.toml Dockerfile README.md ROADMAP.md SECURITY.md go.mod";
     let (mut all, mut names) = (BTreeMap::new(), roots.split(' ').map(str::to_owned).collect::<Vec<_>>());
     while let Some(name) = names.pop() {
