@@ -4,7 +4,7 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use k8s_openapi::ByteString;
 use remote_machine::data::Payload;
@@ -14,6 +14,7 @@ use remote_machine::host::{Access, CleanUp, CleanedUp, Job, Leave, clean_up, pro
 use remote_machine::owner::Owner;
 use remote_machine::ssh::{Target, Trust, UserKey, pins};
 use testbed::machine::{Machine, MachineFile, MachineOptions, Mount, Network};
+use testbed::wait::Patience;
 
 /// As much of k0s as leaves a systemd unit, a process and data.
 const K0S: &str = r#"#!/bin/sh
@@ -110,11 +111,8 @@ impl Bed {
 
     /// Waits until a command succeeds on the host.
     async fn until(&self, command: &str) {
-        let end = Instant::now() + Duration::from_mins(1);
-        while self.machine.exec(command).await.is_err() {
-            assert!(Instant::now() < end, "waited for: {command}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        let succeeds = || async { Ok(self.machine.exec(command).await.is_ok()) };
+        Patience::of(Duration::from_mins(1)).until(command, succeeds).await.unwrap();
     }
 
     fn access(&self, user: &str) -> Access {

@@ -23,6 +23,7 @@
 //! * [`s3`]: a store for snapshots.
 //! * [`traefik`]: an ingress controller and Gateway.
 //! * [`manual`]: the pages of the manual, for tests that run or check what they say.
+//! * [`wait`], [`layers`]: helpers that several crates' tests share.
 //! * [`cluster_api`], [`image`], [`tools`], [`debian`]: what these are made from.
 
 pub mod access;
@@ -38,6 +39,7 @@ pub mod dice;
 pub mod faults;
 mod firewall;
 pub mod image;
+pub mod layers;
 pub mod machine;
 pub mod manual;
 pub mod metrics_server;
@@ -56,6 +58,7 @@ pub mod squid;
 pub mod sshd;
 pub mod timeout;
 pub mod traefik;
+pub mod wait;
 pub mod yaml;
 
 pub use ::tools;

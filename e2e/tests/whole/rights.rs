@@ -39,7 +39,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "clients of metrics; tested in crates/manager/tests/process",
     ),
     ("control-plane", "*", "batch/cronjobs", "used in the long run, by the scenario from-go"),
-    ("control-plane", "get", "/namespaces", "spec.podSecurity; used in the long run, by the scenario restricted"),
+    (
+        "control-plane",
+        "get",
+        "/namespaces",
+        "spec.podSecurity; used in the long run, by the scenario restricted",
+    ),
     ("control-plane", "get", "storage.k8s.io/csidrivers", "a switch of spec.podSecurity on a CSI volume"),
     (
         "control-plane",
@@ -173,12 +178,15 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         let is_too_late = deleted.contains(&entry.namespace) && ["create", "patch"].contains(&&*entry.verb);
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
         let is_restricted = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
-            || [crate::catalogue::NAME, crate::restricted::PREFIX].iter().any(|it| entry.namespace.starts_with(it));
+            || [crate::catalogue::NAME, crate::restricted::PREFIX]
+                .iter()
+                .any(|it| entry.namespace.starts_with(it));
         let is_expansion = entry.resource == "persistentvolumeclaims" && entry.uri.contains("dryRun=All");
         let is_provoked = (is_restricted && entry.uri.contains("/pods?&dryRun=All"))
             || (entry.namespace == WITH_FIXED_CLASS && is_expansion);
         // The Go manager has the same ServiceAccounts, and the user agent of client-go.
-        let is_manager = entry.user.starts_with(&ours) || entry.user.contains(":k0smotron-controller-manager");
+        let is_manager =
+            entry.user.starts_with(&ours) || entry.user.contains(":k0smotron-controller-manager");
         let is_ours = is_manager && !entry.user_agent.contains(" kubernetes/");
         is_ours && entry.code == 403 && !is_too_late && !is_provoked
     });

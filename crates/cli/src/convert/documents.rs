@@ -95,7 +95,8 @@ impl Document<'_> {
 
     fn as_yaml(&self, value: &Value) -> Result<String> {
         // In a template for clusterctl, the quotes in `"${NAME}"` decide the type of the value.
-        let text = kubectl_yaml::write_quoting(value, &|text| text.contains("${") && self.has_as_string(text))?;
+        let text =
+            kubectl_yaml::write_quoting(value, &|text| text.contains("${") && self.has_as_string(text))?;
         let is_same = kubectl_yaml::read(&text, usize::MAX)?.values == std::slice::from_ref(value);
         ensure!(is_same, "its YAML would have other values; please report this, and convert it by hand");
         Ok(text)

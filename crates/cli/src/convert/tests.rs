@@ -40,7 +40,8 @@ fn a_variable_of_clusterctl_in_a_block_or_beside_escapes_stays_a_string() {
         ("'it''s ${V}'", r#""it's ${V}""#),
         (r#""say \"${V}\"""#, r#""say \"${V}\"""#),
     ] {
-        let text = documents(&OURS.replace("spec:\n", &format!("spec:\n  version: {source}\n")), false).unwrap();
+        let text =
+            documents(&OURS.replace("spec:\n", &format!("spec:\n  version: {source}\n")), false).unwrap();
         assert!(text.contains(&format!("version: {written}\n")), "{source}: {text}");
     }
 }

@@ -1,6 +1,6 @@
 //! A management cluster with Cluster API's kinds and ours, a workload cluster, and the controllers.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
@@ -10,12 +10,10 @@ use kube::{Api, Client};
 use reconcile::{Context, Metrics, SHUTDOWN_GRACE, Scope};
 use serde_json::{Value, json};
 use testbed::control_plane::{AuditEntry, ControlPlaneOptions, apply};
+pub use testbed::wait::until;
 use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
-
-/// Longer than any step takes on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(1);
 
 pub struct World {
     pub management: Reusable,
@@ -238,20 +236,6 @@ pub fn secret(namespace: &str, name: &str, key: &str, text: &str) -> Value {
         "metadata": {"name": name, "namespace": namespace, "labels": {"cluster.x-k8s.io/cluster-name": "c1"}},
         "stringData": {key: text},
     })
-}
-
-/// Looks until something is there.
-pub async fn until<T>(mut look: impl AsyncFnMut() -> Result<Option<T>>) -> Result<T> {
-    let start = Instant::now();
-    loop {
-        if let Some(found) = look().await? {
-            return Ok(found);
-        }
-        if start.elapsed() > PATIENCE {
-            bail!("did not happen within {PATIENCE:?}");
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
 }
 
 pub fn text(secret: &Secret, key: &str) -> String {

@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use testbed::ControlPlaneOnly;
 use testbed::control_plane::ControlPlaneOptions;
 use testbed::faults::{FaultHandle, client_with};
+use testbed::wait::Patience;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
@@ -177,14 +178,7 @@ impl World {
         what: &str,
         holds: impl Fn() -> F,
     ) -> Result<()> {
-        let start = Instant::now();
-        while !holds().await? {
-            if start.elapsed() > PATIENCE {
-                bail!("never: {what}");
-            }
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
-        Ok(())
+        Patience::of(PATIENCE).until(what, holds).await
     }
 
     pub async fn delete(&self, name: &str) -> Result<()> {

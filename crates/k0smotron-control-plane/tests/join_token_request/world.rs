@@ -1,8 +1,6 @@
 //! A management cluster and a workload cluster, and what the controller of hosted control planes would write.
 
-use std::time::{Duration, Instant};
-
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use k0s::JoinToken;
 use k0smotron_control_plane::join_token_request::{self, Options};
 use k8s_openapi::api::core::v1::Secret;
@@ -11,12 +9,10 @@ use kube::{Api, Client};
 use reconcile::{Context, Metrics, SHUTDOWN_GRACE, Scope};
 use serde_json::{Value, json};
 use testbed::control_plane::{ControlPlaneOptions, apply};
+pub use testbed::wait::until;
 use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
-
-/// Longer than any step takes on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(1);
 
 pub struct World {
     pub management: Reusable,
@@ -140,19 +136,6 @@ impl World {
 pub async fn stop(context: Context) {
     context.stop().cancel();
     context.ended().await;
-}
-
-pub async fn until<T>(mut look: impl AsyncFnMut() -> Result<Option<T>>) -> Result<T> {
-    let start = Instant::now();
-    loop {
-        if let Some(found) = look().await? {
-            return Ok(found);
-        }
-        if start.elapsed() > PATIENCE {
-            bail!("did not happen within {PATIENCE:?}");
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
 }
 
 pub fn text(secret: &Secret, key: &str) -> String {

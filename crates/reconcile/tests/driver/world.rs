@@ -1,6 +1,6 @@
 //! An API server, and processes that run controllers.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
@@ -9,6 +9,7 @@ use kube::{Client, ResourceExt};
 use reconcile::{Context, Metrics, Scope};
 use serde_json::json;
 use testbed::faults::FaultHandle;
+use testbed::wait::Patience;
 use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 
@@ -138,12 +139,7 @@ pub fn crd(plural: &str, kind: &str, group: &str, version: &str) -> serde_json::
 
 /// Waits until something becomes true. The limit is far above the time that this takes.
 pub async fn eventually<F: Future<Output = Result<bool>>>(what: impl Fn() -> F) -> Result<()> {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !what().await? {
-        anyhow::ensure!(Instant::now() < deadline, "it did not become true within 30 s");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
-    Ok(())
+    Patience::of(Duration::from_secs(30)).until("the condition", what).await
 }
 
 /// Whether the manager sends no requests for a while, except for watches.

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 use testbed::sshd::{Place, Sshd};
+use testbed::wait::Patience;
 
 pub mod cable;
 pub mod runs;
@@ -191,9 +192,6 @@ fn keygen(path: &Path, args: &[&str]) {
 
 /// Waits until a condition is true.
 pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_secs(30);
-    while !condition() {
-        assert!(Instant::now() < end, "waited for: {what}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let patience = Patience { limit: Duration::from_secs(30), interval: Duration::from_millis(50) };
+    patience.until(what, || std::future::ready(Ok(condition()))).await.unwrap();
 }

@@ -1,68 +1,27 @@
 //! Imports between the layers point one way.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 
-const LAYERS: [&[&str]; 6] = [
-    &["model"],
-    &["objects"],
-    &["rules"],
-    &["situation", "decide", "plan", "status"],
-    &["clients"],
-    &["observe", "act"],
-];
-const PURE_LAYERS: usize = 4;
+use testbed::layers::{self, Layers};
 
-fn layer(module: &str) -> Option<usize> {
-    LAYERS.iter().position(|modules| modules.contains(&module))
-}
-
-/// The first segment of a path, or of each path in braces.
-fn heads(path: &str) -> Vec<&str> {
-    let (mut depth, mut starts) = (0, vec![0]);
-    for (at, letter) in path.char_indices() {
-        depth += i32::from(letter == '{') - i32::from(letter == '}');
-        match (depth, letter) {
-            (0, _) => break,
-            (1, '{' | ',') => starts.push(at + 1),
-            _ => {}
-        }
-    }
-    let word = |at: usize| {
-        path[at..].trim_start().split(|it: char| !it.is_alphanumeric() && !"_*".contains(it)).next()
-    };
-    starts.into_iter().filter_map(word).filter(|word| !word.is_empty()).collect()
-}
-
-/// What the module with this path below `cluster` must not contain.
-fn violations(module: &str, text: &str) -> Vec<String> {
-    let Some(own) = module.split('/').next().and_then(layer) else { return vec!["no layer".into()] };
-    let lines = text.lines().take_while(|line| *line != "mod tests {");
-    let code = lines.filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n");
-    let code = code.replace(&"super::".repeat(module.split('/').count()), "crate::cluster::");
-    let imported = code.split("crate::cluster::").skip(1).flat_map(heads);
-    let mut found: Vec<_> = imported.filter(|head| layer(head).is_none_or(|other| other > own)).collect();
-    found.extend(["async ", ".await"].into_iter().filter(|word| own < PURE_LAYERS && code.contains(word)));
-    found.into_iter().map(str::to_owned).collect()
-}
+const LAYERS: Layers = Layers {
+    root: "crate::cluster::",
+    modules: &[
+        &["model"],
+        &["objects"],
+        &["rules"],
+        &["situation", "decide", "plan", "status"],
+        &["clients"],
+        &["observe", "act"],
+    ],
+    pure: 4,
+};
 
 /// The text of each module in a layer, by its path below `cluster`.
 fn modules() -> BTreeMap<String, String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/cluster");
-    let (mut paths, mut all) = (vec![root.clone()], BTreeMap::new());
-    while let Some(path) = paths.pop() {
-        let name = path.strip_prefix(&root).unwrap().to_str().unwrap();
-        if ["tests", "mod.rs", "released.rs"].contains(&name) {
-            continue;
-        }
-        if path.is_dir() {
-            paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-        } else if let Some(module) = name.strip_suffix(".rs") {
-            all.insert(module.trim_end_matches("/mod").to_owned(), fs::read_to_string(&path).unwrap());
-        }
-    }
-    all
+    layers::modules(&root, &["tests", "mod.rs", "released.rs"]).unwrap()
 }
 
 /// The paths that a module imports, with slashes and without braces.
@@ -89,7 +48,7 @@ fn imports(module: &str, text: &str) -> Vec<String> {
 #[test]
 fn no_layer_imports_from_a_higher_one_and_the_lower_ones_are_pure() {
     for (module, text) in modules() {
-        assert_eq!(violations(&module, &text), [""; 0], "{module}");
+        assert_eq!(LAYERS.violations(&module, &text), [""; 0], "{module}");
     }
 }
 
@@ -129,23 +88,6 @@ fn h103_one_module_ends_pods() {
         "apply(volumes::stateful_set",
     ];
     let mut all = modules();
-    all.retain(|module, text| {
-        layer(module.split('/').next().unwrap()) < Some(PURE_LAYERS)
-            && words.iter().any(|it| text.contains(it))
-    });
+    all.retain(|module, text| LAYERS.is_pure(module) && words.iter().any(|it| text.contains(it)));
     assert_eq!(all.keys().collect::<Vec<_>>(), ["plan/disrupt"]);
-}
-
-#[test]
-fn each_form_of_a_violation_is_found() {
-    for (module, code, expected) in [
-        ("model/a", "use crate::cluster::rules::b;", "rules"),
-        ("rules/a", "use super::super::{model::{b, c}, plan};", "plan"),
-        ("plan", "super::act::b()", "act"),
-        ("model/a", "use crate::cluster::validation;", "validation"),
-        ("status/a", "async fn b() {}", "async "),
-        ("other", "", "no layer"),
-    ] {
-        assert_eq!(violations(module, code), [expected]);
-    }
 }
