@@ -43,8 +43,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
     };
     let advice = |name: &str| {
         format!(
-            "read the log of k0scontroller on its host; if it died while it joined, run {} on a healthy controller and \
-             delete the Machine",
+            "read the log of k0scontroller on its host. If k0s died while it was joining, run {} on a \
+             healthy controller and delete the Machine",
             command(name)
         )
     };
@@ -54,49 +54,76 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
     match cause {
         Cause::Workers => (
             reasons::WAITING_FOR_WORKERS_DELETION,
-            format!("waiting for the deletion of worker Machines and MachinePools ({} left)", observed.workers),
+            format!(
+                "waiting for the deletion of worker Machines and MachinePools ({} left)",
+                observed.workers
+            ),
         ),
         Cause::Deleting(name) => (
             reasons::WAITING_FOR_MACHINE_DELETION,
-            format!("waiting for the deletion of Machine {name}{}", about(name, &|it| host_problem(it).or_else(|| drain(it)))),
+            format!(
+                "waiting for the deletion of Machine {name}{}",
+                about(name, &|it| host_problem(it).or_else(|| drain(it)))
+            ),
         ),
-        Cause::NoSpec => obstacles::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new())),
-        Cause::Unreachable if let Some(lost) = &observed.lost_quorum => (reasons::QUORUM_LOST, lost_quorum(observed, lost)),
+        Cause::NoSpec => {
+            obstacles::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new()))
+        }
+        Cause::Unreachable if let Some(lost) = &observed.lost_quorum => {
+            (reasons::QUORUM_LOST, lost_quorum(observed, lost))
+        }
         Cause::Unreachable if let Some(leaver) = observed.leaving() => {
             (reasons::CONNECTION_DOWN, outage::during_leave(observed, leaver))
         }
         Cause::Unreachable => (
             reasons::CONNECTION_DOWN,
             format!(
-                "no Machine is created, drained or released until the controllers can be seen again: {}{}",
+                "the state of the controllers is unknown, so no Machine is created, drained or released: {}{}",
                 why_unknown(observed),
                 restoring::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
             ),
         ),
         Cause::AllLost if let Some(advice) = restoring::advice(observed) => (
             reasons::ALL_CONTROLLERS_LOST,
-            format!("no controller of this cluster is left; restore its Machines if their hosts still exist; {advice}"),
+            format!(
+                "no controller of this cluster is left; if the controllers' hosts still exist, restore \
+                 their Machine objects from a backup; {advice}"
+            ),
         ),
         Cause::AllLost => (
             reasons::ALL_CONTROLLERS_LOST,
-            "no controller of this cluster is left, and no second cluster is founded; restore its Machines if their \
-             hosts still exist, and keep the Secrets with its CAs, which a new Cluster needs to use its data; \
-             if nobody needs that data, replace the Cluster with a new one"
+            "no controller of this cluster is left, and a new, empty cluster is not initialized; if the \
+             controllers' hosts still exist, restore their Machine objects from a backup. Keep the CA \
+             Secrets, which a new Cluster needs to use the existing data. If nobody needs that data, \
+             replace the Cluster with a new one"
                 .to_owned(),
         ),
-        Cause::Joining(name) if let Some(why) = without_host(observed, name) => (reasons::HOST_NOT_CREATED, why),
-        Cause::Joining(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::WAITING_FOR_JOIN, why),
-        Cause::NeverJoined(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::NEVER_JOINED, why),
+        Cause::Joining(name) if let Some(why) = without_host(observed, name) => {
+            (reasons::HOST_NOT_CREATED, why)
+        }
+        Cause::Joining(name) if let Some(why) = corrected_too_late(observed, name) => {
+            (reasons::WAITING_FOR_JOIN, why)
+        }
+        Cause::NeverJoined(name) if let Some(why) = corrected_too_late(observed, name) => {
+            (reasons::NEVER_JOINED, why)
+        }
         Cause::Joining(name) => {
-            let mut parts = vec![format!("waiting for Machine {name} to join{}", about(name, &|it| start(observed, it)))];
+            let mut parts =
+                vec![format!("waiting for Machine {name} to join{}", about(name, &|it| start(observed, it)))];
             if let Some(machine) = observed.machine(name) {
                 let holds_others = !machine.can_join() && observed.joined().any(|it| it.object.is_deleting());
-                parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete this Machine".to_owned()));
-                parts.extend(is_slow(observed, machine).then(|| blocked_join(observed).unwrap_or_else(|| advice(name))));
+                parts.extend(
+                    holds_others
+                        .then(|| "if it cannot get a host, add a host or delete this Machine".to_owned()),
+                );
+                parts.extend(
+                    is_slow(observed, machine)
+                        .then(|| blocked_join(observed).unwrap_or_else(|| advice(name))),
+                );
                 parts.extend(machine.object.is_deleting().then(|| {
                     format!(
-                        "it is deleted, but an interrupted join can block etcd, so it is held for up to {} \
-                         unless you annotate it with {SKIP_LEAVE}",
+                        "the Machine is being deleted, but an interrupted join can block etcd, so it is \
+                         held for up to {} unless you annotate it with {SKIP_LEAVE}",
                         join_time(observed)
                     )
                 }));
@@ -118,11 +145,12 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             let each = annotations::dangling(observed.object.annotations()).map(|(name, address)| {
                 (name, if members().any(|member| member.peer_address == address) { "" } else { address })
             });
-            let each: Vec<_> = each.map(|(name, address)| format!("{} for {name}", leave_command(address))).collect();
+            let each: Vec<_> =
+                each.map(|(name, address)| format!("{} for {name}", leave_command(address))).collect();
             let message = format!(
-                "Machines that never joined may have left members in etcd; if `k0s etcd member-list` on a healthy \
-                 controller shows one without a name, run {} there; then give the annotation {RETRY_JOIN} of this \
-                 control plane a new value",
+                "Machines that never joined may have left members in etcd; if `k0s etcd member-list` on a \
+                 healthy controller shows a member without a name, run {} there. Then set the annotation \
+                 {RETRY_JOIN} on this control plane to a new value",
                 each.join(" or ")
             );
             (reasons::DANGLING_MEMBER_SUSPECTED, message)
@@ -136,18 +164,28 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         }
         Cause::Draining(name) => (
             reasons::WAITING_FOR_LEAVE,
-            format!("Machine {name} leaves after its drain and the hooks of others{}", about(name, &drain)),
+            format!(
+                "Machine {name} leaves etcd after its Node is drained and its other deletion hooks are removed{}",
+                about(name, &drain)
+            ),
         ),
-        Cause::Paused(name) => {
-            (reasons::MACHINE_HELD, format!("Machine {name} is paused; remove its annotation cluster.x-k8s.io/paused"))
-        }
+        Cause::Paused(name) => (
+            reasons::MACHINE_HELD,
+            format!("Machine {name} is paused; remove its annotation cluster.x-k8s.io/paused"),
+        ),
         Cause::IsEndpoint(name) => (reasons::HOST_IS_ENDPOINT, endpoint::why_held(observed, name)),
         Cause::SkipsLeave(name) => (
             reasons::MACHINE_HELD,
-            format!("Machine {name} would stay a member of etcd if it were deleted; remove its annotation {SKIP_LEAVE}"),
+            format!(
+                "Machine {name} would stay a member of etcd if it were deleted; remove its annotation {SKIP_LEAVE}"
+            ),
         ),
-        Cause::Unobserved(name) => (reasons::WAITING_FOR_LEASE, format!("waiting for Machine {name} to renew its lease")),
-        Cause::NoLeader => (reasons::WAITING_FOR_LEASE, "waiting for the controllers to elect a leader".to_owned()),
+        Cause::Unobserved(name) => {
+            (reasons::WAITING_FOR_LEASE, format!("waiting for Machine {name} to renew its lease"))
+        }
+        Cause::NoLeader => {
+            (reasons::WAITING_FOR_LEASE, "waiting for the controllers to elect a leader".to_owned())
+        }
         Cause::Unhealthy(name) => (
             reasons::CONTROLLER_UNHEALTHY,
             format!(
@@ -158,38 +196,50 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::WithoutMachine(name) => (
             reasons::MEMBER_WITHOUT_MACHINE,
             format!(
-                "etcd member {name} has no Machine that stays; after a restore from a backup, restore that Machine \
-                 too; otherwise it is removed once its k0s has stopped, if it was a \
-                 controller of this control plane; to remove it yourself, set spec.leave of its EtcdMember in the \
-                 workload cluster to true"
+                "etcd member {name} has no Machine, or its Machine is being deleted; if you have restored \
+                 the management cluster from a backup, restore that Machine too. A former controller of \
+                 this control plane is removed from etcd automatically once its k0s has stopped. To remove \
+                 the member yourself, set spec.leave of its EtcdMember in the workload cluster to true"
             ),
         ),
         // k0s creates the EtcdMember first, and then writes its status.
-        Cause::CannotBeAsked(name) if observed.machine(name).is_some_and(|it| has_just_joined(observed, it)) => {
-            (reasons::WAITING_FOR_JOIN, format!("waiting for k0s to complete the EtcdMember of Machine {name}"))
+        Cause::CannotBeAsked(name)
+            if observed.machine(name).is_some_and(|it| has_just_joined(observed, it)) =>
+        {
+            (
+                reasons::WAITING_FOR_JOIN,
+                format!("waiting for k0s to complete the EtcdMember of Machine {name}"),
+            )
         }
         Cause::CannotBeAsked(name) => (
             reasons::MACHINE_HELD,
             format!(
-                "Machine {name} has joined etcd and has no complete EtcdMember; restart k0s on its host, or run {} on a \
-                 healthy controller, delete the EtcdMember if there is one, and annotate the Machine with {SKIP_LEAVE}",
+                "Machine {name} has joined etcd, but its EtcdMember in the workload cluster is missing or \
+                 incomplete; restart k0s on its host. To remove the member yourself instead, run {} on a \
+                 healthy controller, delete the EtcdMember if there is one, and annotate the Machine with \
+                 {SKIP_LEAVE}",
                 command(name)
             ),
         ),
         Cause::Quorum { remaining, needed } => (
             reasons::QUORUM_AT_RISK,
-            format!("the quorum needs {needed} other healthy controllers, and there would be {remaining}"),
+            format!(
+                "removing a controller now would put etcd's quorum at risk: the quorum needs {needed} other \
+                 healthy controllers, and there would be {remaining}"
+            ),
         ),
         Cause::NeedsSurvivingQuorum(name) => {
             let version = observed.machine(name).and_then(|machine| observed.running_version(machine));
             let message = format!(
-                "k0s {} stops a member before it removes it, so going from two controllers to one would destroy the \
-                 quorum; use three replicas, or v1.35.5 or later",
+                "k0s {} stops an etcd member before it removes it, so going from two controllers to one \
+                 would destroy the quorum; use three replicas, or k0s v1.35.5 or later",
                 version.map_or_else(|| "of an unknown version".to_owned(), |version| version.to_string())
             );
             (reasons::LEAVE_NEEDS_SURVIVING_QUORUM, message)
         }
-        Cause::Replacement => (reasons::WAITING_FOR_REPLACEMENT, "a replacement has to join first".to_owned()),
+        Cause::Replacement => {
+            (reasons::WAITING_FOR_REPLACEMENT, "a replacement controller has to join first".to_owned())
+        }
         Cause::OnlyCopy(name) if observed.machine(name).is_some_and(|it| !it.object.is_deleting()) => (
             reasons::CHANGE_REFUSED,
             format!(
@@ -200,42 +250,57 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::OnlyCopy(name) => (
             reasons::MACHINE_HELD,
             format!(
-                "Machine {name} has the only copy of the data, and no other can join; to give up the data, delete the \
-                 Cluster or annotate the Machine with {SKIP_LEAVE}"
+                "Machine {name} has the only copy of the data, and no other controller can join, so its \
+                 deletion is blocked; to discard the cluster's data, delete the Cluster or annotate the \
+                 Machine with {SKIP_LEAVE}"
             ),
         ),
-        Cause::JustJoined(name, until) => {
-            (reasons::WAITING_FOR_JOIN, format!("Machine {name} has just joined, so none is deleted before {until}"))
-        }
+        Cause::JustJoined(name, until) => (
+            reasons::WAITING_FOR_JOIN,
+            format!("Machine {name} has just joined, so no Machine is deleted before {until}"),
+        ),
         Cause::NewVersionNeedsSurvivingQuorum => (
             reasons::LEAVE_NEEDS_SURVIVING_QUORUM,
             format!(
-                "k0s {} stops a member before it removes it, so the only controller could not leave after its \
-                 replacement has joined; use three replicas, updateStrategy InPlace, or v1.35.5 or later",
+                "k0s {} stops an etcd member before it removes it, so the only controller could not leave \
+                 after its replacement has joined; use three replicas, updateStrategy InPlace, or k0s \
+                 v1.35.5 or later",
                 observed.object.spec.wanted_version().unwrap_or_default()
             ),
         ),
         Cause::RolloutPaused => (
             reasons::ROLLOUT_PAUSED,
-            format!("no outdated Machine is replaced or updated, and none restarted, until you remove the annotation {PAUSE_ROLLOUT}"),
+            format!(
+                "the rollout is paused, so no outdated Machine is replaced or updated, and no controller is \
+                 restarted; to resume the rollout, remove the annotation {PAUSE_ROLLOUT}"
+            ),
         ),
         Cause::RolloutLoop(name) => (
             reasons::ROLLOUT_LOOP,
             format!(
-                "Machine {name} was created from the present spec and is outdated already ({}), so its replacement \
-                 would be too; correct the spec, or else the k0s that is installed on the hosts or the webhook that \
-                 changes new objects, and then delete the Machine",
+                "Machine {name} was created from the current spec and is outdated already ({}), so the \
+                 rollout has stopped instead of replacing Machines forever; correct the cause, and then \
+                 delete the Machine. The cause may be the spec, the k0s that is pre-installed on the hosts, \
+                 or a mutating webhook",
                 differences(observed, name)
             ),
         ),
-        Cause::ChangeRefused => (reasons::CHANGE_REFUSED, refused::impossible_change(observed).unwrap_or_default()),
+        Cause::ChangeRefused => {
+            (reasons::CHANGE_REFUSED, refused::impossible_change(observed).unwrap_or_default())
+        }
         Cause::NodeNotReady(name) => {
-            let says = |it: &OwnMachine| Some(find(it.object.conditions(), NODE_READY)?.message.replace('\n', " "));
-            (reasons::WAITING_FOR_NODE, format!("waiting for the Node of Machine {name} to be Ready{}", about(name, &says)))
+            let says =
+                |it: &OwnMachine| Some(find(it.object.conditions(), NODE_READY)?.message.replace('\n', " "));
+            (
+                reasons::WAITING_FOR_NODE,
+                format!("waiting for the Node of Machine {name} to be Ready{}", about(name, &says)),
+            )
         }
         Cause::OnlyController(name) => (
             reasons::CANNOT_BE_REMEDIATED,
-            format!("Machine {name} is unhealthy, but it is the only controller; repair its host, or add replicas"),
+            format!(
+                "Machine {name} is unhealthy, but it is the only controller; repair its host, or add replicas"
+            ),
         ),
         Cause::RetriesExhausted(name) => (
             reasons::CANNOT_BE_REMEDIATED,
@@ -248,30 +313,37 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             reasons::WAITING_FOR_RETRY,
             format!("Machine {name} is a replacement that has failed too, and is not replaced before {at}"),
         ),
-        Cause::Updating(name) => (reasons::WAITING_FOR_UPDATE, format!("Machine {name} is being updated{}", progress())),
-        Cause::PlanRuns => (reasons::WAITING_FOR_UPDATE, format!("waiting for the update in place{}", progress())),
+        Cause::Updating(name) => {
+            (reasons::WAITING_FOR_UPDATE, format!("Machine {name} is being updated{}", progress()))
+        }
+        Cause::PlanRuns => {
+            (reasons::WAITING_FOR_UPDATE, format!("waiting for the in-place update{}", progress()))
+        }
         Cause::UpdateFailed(again) => (
             reasons::UPDATE_FAILED,
             format!(
-                "the update in place has not succeeded{}; the log of k0s on the host has the details; check that the \
-                 hosts can download this version, and spec.k0sConfigSpec.downloadURL and downloadSHA256; the next \
-                 attempt is made when you correct them, or at {again}",
+                "the in-place update has not succeeded{}; check that the hosts can download this version, \
+                 and that spec.k0sConfigSpec.downloadURL and downloadSHA256 are right. The k0s log on the \
+                 host has the details. The next attempt is made when you correct those fields, or at \
+                 {again}",
                 progress()
             ),
         ),
         Cause::UpdateCannotDrain(name) => (
             reasons::UPDATE_FAILED,
             format!(
-                "the update of Machine {name} has not ended, because its Node cannot be drained; see which pods stay on \
-                 it, and run `kubectl get poddisruptionbudgets -A` in the workload cluster"
+                "the update of Machine {name} has not finished, because its Node cannot be drained; check \
+                 which pods remain on the Node, and run `kubectl get poddisruptionbudgets -A` in the \
+                 workload cluster"
             ),
         ),
         Cause::UpdateStuck(name) => (
             reasons::UPDATE_FAILED,
             format!(
-                "the update of Machine {name} has not ended{}; if it runs another version than the desired one, correct \
-                 spec.k0sConfigSpec.downloadURL, which may contain {{version}}; its Node may still be cordoned; to repeat \
-                 the same update, run `kubectl delete plan {}` in the workload cluster",
+                "the update of Machine {name} has not finished{}; if the host runs a different version from \
+                 the desired one, correct spec.k0sConfigSpec.downloadURL, which may contain {{version}}. \
+                 Its Node may still be cordoned. To repeat the same update, run `kubectl delete plan {}` in \
+                 the workload cluster",
                 progress(),
                 k0s::PLAN_NAME
             ),
@@ -287,8 +359,9 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::ForeignPlan => (
             reasons::FOREIGN_PLAN,
             format!(
-                "the workload cluster has a Plan that somebody else has created (id {}){}; when it is no longer needed, \
-                 run `kubectl delete plan {}` there",
+                "the workload cluster has a Plan that somebody else has created (id {}){}; autopilot runs \
+                 only one Plan at a time, so when that one is no longer needed, run `kubectl delete plan \
+                 {}` there",
                 plan.map_or("", |plan| &plan.id),
                 progress(),
                 k0s::PLAN_NAME
@@ -314,8 +387,8 @@ fn without_host(observed: &Observed, name: &str) -> Option<String> {
     let machine = observed.machine(name)?;
     let (why, domain) = (machine.refusal()?, machine.object.spec.failure_domain.as_ref());
     Some(format!(
-        "the provider has failed to create a host for Machine {name}{}: {why}; if its template is wrong, refer to a \
-         corrected one in spec.machineTemplate{}",
+        "the infrastructure provider has failed to create a host for Machine {name}{}: {why}; if the \
+         machine template is wrong, refer to a corrected one in spec.machineTemplate{}",
         domain.map(|domain| format!(" in failure domain {domain}")).unwrap_or_default(),
         // Only a first controller never moves by itself.
         if domain.is_some() && !observed.is_founded() {
@@ -335,8 +408,8 @@ fn corrected_too_late(observed: &Observed, name: &str) -> Option<String> {
     let why = late_endpoint::advice(observed).or_else(|| {
         let changes = Some(differences(observed, name)).filter(|it| !it.is_empty())?;
         Some(format!(
-            "Machine {name} got its bootstrap data before the spec changed, and keeps the former values ({changes}); \
-             delete the Machine if it cannot start with them, which discards whatever was stored in it"
+            "Machine {name} got its bootstrap data before the spec changed, and keeps the old values \
+             ({changes}); delete the Machine if it cannot start with them, which discards any data on it"
         ))
     })?;
     let state = start(observed, machine).map(|it| format!("; it has not joined: {it}")).unwrap_or_default();

@@ -38,16 +38,18 @@ pub fn waiting(observed: &Observed, wait: &Wait) -> Condition {
         Wait::AbandonedLock(name) => (
             reasons::WAITING_FOR_FIRST_CONTROLLER,
             format!(
-                "Machine {name} was to initialize the cluster and is gone; without a K0sControlPlane, make sure that \
-                 its host does not run k0s, and delete ConfigMap {}",
+                "Machine {name} holds the lock for initializing the cluster, but no longer exists; if there \
+                 is no K0sControlPlane, make sure that the Machine's host does not run k0s, and delete \
+                 ConfigMap {}",
                 init_lock(&observed.host.cluster_key().name)
             ),
         ),
         Wait::Member => (
             reasons::WAITING_FOR_CONTROLLER,
             format!(
-                "the cluster is initialized already; waiting for a controller to join through, which the \
-                 K0sControlPlane marks with the annotation {JOINED_AT} on its Machine"
+                "the cluster is initialized already; waiting for a running controller that this one can \
+                 join. The K0sControlPlane marks the Machine of such a controller with the annotation \
+                 {JOINED_AT}"
             ),
         ),
         Wait::Address => (

@@ -85,8 +85,8 @@ pub fn warning<S: Spec>(facts: &HostFacts<S>) -> Option<Event> {
         || spec.use_system_hostname
         || owner.pool
         || words.iter().any(|it| it.contains("--node-ip"));
-    let message = "the Cluster has two address families, so k0s starts only if DNS has both addresses for the name of the Machine; \
-        set nodeAddress.ipv4 and nodeAddress.ipv6";
+    let message = "the Cluster is dual-stack, so k0s starts only if the Machine's name resolves to both an IPv4 and \
+         an IPv6 address; set nodeAddress.ipv4 and nodeAddress.ipv6";
     (facts.cluster.as_ref()?.dual_stack && has_kubelet(S::ROLE, &words) && !is_settled)
         .then(|| Event::warning(events::NODE_ADDRESS_MISSING, message))
 }

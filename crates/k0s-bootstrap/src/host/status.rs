@@ -92,14 +92,14 @@ pub fn changed_endpoint<S: Spec>(facts: &HostFacts<S>) -> Option<Condition> {
     let former = data.endpoint.as_ref().filter(|it| *it != present)?;
     let remedy = if owner.pool {
         format!(
-            "annotate Secret {} with {INPUTS_ANNOTATION}=outdated to have the data made again",
+            "annotate Secret {} with {INPUTS_ANNOTATION}=outdated to regenerate the bootstrap data",
             facts.config.name
         )
     } else {
         format!("replace Machine {}", owner.name)
     };
     let message = format!(
-        "the join token leads to {former}, but the endpoint of the Cluster is now {present}; {remedy}"
+        "the join token points to {former}, but the endpoint of the Cluster is now {present}; {remedy}"
     );
     Some(Condition::new(join_token_valid::TYPE, false, join_token_valid::ENDPOINT_CHANGED, message))
 }

@@ -30,10 +30,10 @@ pub fn plan(observed: &Observed) -> LinkPlan {
         Step::Wait(Wait::WorkloadCluster(why)) => {
             Plan::nothing("Wait", format!("waiting for the workload cluster: {why}"))
         }
-        Step::Wait(Wait::Node) => Plan::nothing("Wait", "waiting for a Node that fits the Machine"),
+        Step::Wait(Wait::Node) => Plan::nothing("Wait", "waiting for a Node that matches the Machine"),
         Step::Ambiguous { nodes } => {
             let message = format!(
-                "Nodes {} fit this Machine equally well; add the label {}={} to the right one",
+                "Nodes {} match this Machine equally well; add the label {}={} to the right one",
                 nodes.join(", "),
                 crate::MACHINE_NAME_LABEL,
                 machine.name
@@ -42,8 +42,9 @@ pub fn plan(observed: &Observed) -> LinkPlan {
         }
         Step::Mismatch { node, found } => {
             let message = format!(
-                "Node {node} has the provider ID {found:?}, but the Machine has {:?}; a provider ID cannot be changed: \
-                 if the Node belongs to this Machine, delete the Node and restart its kubelet",
+                "Node {node} has the provider ID {found:?}, but the Machine has {:?}; a provider ID cannot \
+                 be changed, so if the Node belongs to this Machine, delete the Node and restart its \
+                 kubelet",
                 machine.provider_id.as_deref().unwrap_or_default()
             );
             warn(observed, node_linked::PROVIDER_ID_MISMATCH, message)
@@ -63,7 +64,7 @@ pub fn plan(observed: &Observed) -> LinkPlan {
                 version: machine.version.clone(),
                 patch: json!({"status": {"nodeRef": null}}),
             };
-            let message = format!("the Machine names a deleted Node, but its own is {fitting}");
+            let message = format!("the Machine refers to a deleted Node, but its current Node is {fitting}");
             Plan { effects: vec![forget], ..Plan::nothing("ForgetNode", message) }
         }
         Step::Link { node, provider_id } => {

@@ -22,8 +22,8 @@ pub fn waiting(wait: Wait) -> Condition {
         Wait::NotServed { wanted, served } => (
             reasons::WORKER_MINOR_NOT_SERVED,
             format!(
-                "the control plane has no worker configuration {wanted} (profile and minor version), only {}; use the \
-                 minor version of the control plane, and a profile that it defines",
+                "the control plane has no worker configuration {wanted} (profile and minor version), only \
+                 {}; use the minor version of the control plane, and a worker profile that it defines",
                 served.join(", ")
             ),
         ),

@@ -71,7 +71,7 @@ fn way_out(owner: &OwnerFacts, reported: &str) -> String {
         format!("delete Machine {} to replace it", owner.name)
     };
     format!(
-        "{replace}; if the replacement differs too, as without systemd, scale the workers to 0 and set the version to \
-         {reported}"
+        "{replace}. If the replacement reports the wrong version too, as it does on hosts without systemd, \
+         scale the workers to 0 and set the version to {reported}"
     )
 }

@@ -7,9 +7,10 @@ use crate::rules::outage::why_unknown;
 /// The endpoint may have stayed with the leaving controller, and no other one answers at its own address.
 pub fn during_leave(observed: &Observed, leaver: &OwnMachine) -> String {
     format!(
-        "Machine {} is leaving etcd, and neither the endpoint nor the address of a controller answers: {}; if the \
-         endpoint leads to its host, move it to another controller; to release the Machine instead, check that `k0s etcd \
-         member-list` on another controller no longer shows it, and annotate it with {SKIP_LEAVE}=true{}",
+        "Machine {} is leaving etcd, and neither the endpoint nor any controller's own address answers: {}; \
+         if the endpoint points to that Machine's host, move it to another controller. To release the \
+         Machine instead, check that `k0s etcd member-list` on another controller no longer shows it, and \
+         annotate it with {SKIP_LEAVE}=true{}",
         leaver.name(),
         why_unknown(observed),
         super::restoring::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
@@ -25,7 +26,8 @@ pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -
         .collect();
     let state = if survivors.is_empty() {
         format!(
-            "may have lost its quorum (an API server says that it fails, and the hosts of {} cannot be asked directly)",
+            "may have lost its quorum (an API server reports that etcd is failing, and the hosts of {} \
+             cannot be checked directly)",
             lost.join(", ")
         )
     } else {
@@ -39,11 +41,12 @@ pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -
     let words = spec.words();
     let (file, data) = (k0s::names::rendered_config_path(spec.host().working_dir), k0s::data_dir(&words));
     format!(
-        "etcd {state}, so no Machine is created or deleted. Start the lost hosts again if you can. If \
-         `k0s kubectl get --raw /readyz/etcd` succeeds on any controller, there is a quorum, and only the network needs \
-         repair. Otherwise make sure that the lost hosts stay off, and then: 1. stop k0s on all survivors and copy \
-         {data}/etcd; 2. on the survivor that has served clients last, set spec.storage.etcd.extraArgs.force-new-cluster \
-         to \"true\" in {file} and start k0s; 3. as soon as its API answers, remove that setting and restart k0s; \
-         4. annotate the other Machines of this control plane with {SKIP_LEAVE}=true and delete them. They are then replaced"
+        "etcd {state}, so no Machine is created or deleted. Start the lost hosts again if you can. If `k0s \
+         kubectl get --raw /readyz/etcd` succeeds on any controller, there is a quorum, and only the \
+         network needs repair. Otherwise make sure that the lost hosts stay off, and then: 1. stop k0s on \
+         all survivors and copy {data}/etcd; 2. on the survivor that was the last to serve clients, set \
+         spec.storage.etcd.extraArgs.force-new-cluster to \"true\" in {file} and start k0s; 3. as soon as \
+         its API answers, remove that setting and restart k0s; 4. annotate the other Machines of this \
+         control plane with {SKIP_LEAVE}=true and delete them. They are then replaced"
     )
 }

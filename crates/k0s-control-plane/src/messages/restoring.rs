@@ -22,8 +22,8 @@ pub fn condition(observed: &Observed, step: &Step) -> Option<Condition> {
         observed.object.spec.own_encryption_flag() || observed.machines.iter().any(has_own_flag);
     if has_own_keys && condition.reason != reasons::REFUSED.name {
         condition.message = format!(
-            "a Snapshot lacks the keys of your own {ENCRYPTION_FLAG}, and no API server starts unless that file \
-             still has the keys of its time; {}",
+            "a Snapshot does not contain the keys from your own {ENCRYPTION_FLAG} file, so no API server \
+             starts unless that file still has the keys that were in use when the Snapshot was taken; {}",
             condition.message
         );
     }
@@ -71,9 +71,11 @@ fn of_step(observed: &Observed, step: &Step, offered: &mut Option<String>) -> Op
         ),
         _ => {
             let risk = if is_new(observed) {
-                "is of a cluster that still exists, and a copy has its CAs and acts on the same cloud resources"
+                "was taken from a cluster that still exists, and a copy would share that cluster's CAs and \
+                 act on the same cloud resources"
             } else {
-                "would replace all data and controllers of this cluster, and no final Snapshot saves the later writes"
+                "would replace all data and controllers of this cluster, and everything written since it \
+                 was taken would be lost, because no final Snapshot is taken"
             };
             let annotate = annotate(observed, name, offered);
             idle(reasons::CONFIRMATION_NEEDED, format!("Snapshot {name} {risk}; to confirm, {annotate}"))
@@ -92,9 +94,10 @@ fn under_way(observed: &Observed, run: &Run, step: &Step, offered: &mut Option<S
         (Step::WaitForUser, _) => (
             reasons::WAITING_FOR_MACHINE_DELETION,
             format!(
-                "Snapshot {name} is usable; to give up the present data, make sure that unreachable hosts stay off and run \
-                 `kubectl delete machines -n {} -l {LABEL_CLUSTER_NAME}={},{LABEL_CONTROL_PLANE} --wait=false`; to \
-                 cancel, remove the annotation {REINITIALIZE}",
+                "Snapshot {name} is usable; to discard the current data, make sure that unreachable hosts \
+                 stay off and run `kubectl delete machines -n {} -l \
+                 {LABEL_CLUSTER_NAME}={},{LABEL_CONTROL_PLANE} --wait=false`. To cancel, remove the \
+                 annotation {REINITIALIZE}",
                 observed.namespace(),
                 observed.cluster_name()
             ),

@@ -29,14 +29,17 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
         Step::SetVersion(version) => format!("setting spec.version to {version}"),
         Step::RecordSize(Some(size)) => {
-            format!("restoring {size} controllers, although the spec is not followed")
+            format!("scaling back to {size} controllers, although the current spec cannot be applied")
         }
         Step::RecordSize(None) => "ending a repair".to_owned(),
         Step::Members(Members::Create(_)) if let Some(Ok(original)) = &observed.original => {
-            format!("creating a copy of Machine {}, because the spec is not followed", original.machine)
+            format!(
+                "creating a copy of Machine {}, because the current spec cannot be applied",
+                original.machine
+            )
         }
         Step::ForgetJoin(machine) => return of_cause(observed, &Cause::Joining(machine.name_any())),
-        Step::AvoidDomains(_) => "recording a failure domain that has provided no host".to_owned(),
+        Step::AvoidDomains(_) => "recording a failure domain in which no host could be created".to_owned(),
         Step::GenerateCas => "generating the CAs".to_owned(),
         Step::WriteKeyring(_) => {
             format!("writing Secret {}", encryption::secret_name(observed.cluster_name()))
@@ -50,14 +53,14 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             }
             Members::EndCreation => "a Machine was created".to_owned(),
             Members::AbandonCreation(name) => format!("giving up the creation of Machine {name}"),
-            Members::ReleaseInitLock => "letting another Machine found the cluster".to_owned(),
+            Members::ReleaseInitLock => "letting another Machine initialize the cluster".to_owned(),
             Members::RecordJoining(name) => format!("Machine {name} begins to join"),
             Members::RecordJoined(name) => format!("Machine {name} has joined"),
             Members::RecordLeft(name) | Members::CleanUp(name) | Members::DeleteControlNode(name) => {
                 format!("Machine {name} has left")
             }
             Members::RecordDangling(name) => format!("Machine {name} has never joined"),
-            Members::ClearDangling => "forgetting the joins that have failed".to_owned(),
+            Members::ClearDangling => "clearing the record of failed joins".to_owned(),
             // A controller that restarts for its update has not failed.
             Members::RecordUnhealthy(name) | Members::RecordHealthy(name) if is_updating(facts, name) => {
                 return of_cause(observed, &Cause::Updating(name.clone()));
@@ -65,7 +68,8 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
             Members::RecordHealthy(name) if facts.lasting_outage => {
                 format!(
-                    "the cluster does not answer, so the timeout of Machine {name} starts over when it does"
+                    "the workload cluster does not answer, so the remediation timeout of Machine {name} \
+                     starts over when it answers again"
                 )
             }
             Members::RecordHealthy(name) => format!("Machine {name} has recovered{}", progress()),
@@ -105,9 +109,9 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
                 format!("restarting k0s on Machine {name} to renew its certificates")
             }
             Members::CancelUpdate if facts.restart_plan().is_some() => {
-                "deleting the Plan of the restart".to_owned()
+                "deleting the autopilot Plan for the restart".to_owned()
             }
-            Members::CancelUpdate => "deleting the Plan of the update in place".to_owned(),
+            Members::CancelUpdate => "deleting the autopilot Plan for the in-place update".to_owned(),
             Members::AskToLeave(name) | Members::SignalLeave(name) => {
                 format!("asking Machine {name} to leave etcd")
             }
@@ -133,7 +137,9 @@ pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
         Trouble::Forced => format!("it has the annotation {ANNOTATION_REMEDIATE_MACHINE}"),
         Trouble::NeverJoined => format!("it has not joined within {}", join_time(observed)),
         Trouble::HostGone => "its infrastructure machine was deleted".to_owned(),
-        Trouble::Lost => "it has not worked for spec.remediation.lostNodeTimeoutSeconds".to_owned(),
+        Trouble::Lost => {
+            "it has been down for longer than spec.remediation.lostNodeTimeoutSeconds".to_owned()
+        }
         Trouble::HealthCheck if observed.machine(name).is_some_and(|it| it.mark().is_none()) => {
             "its provider has failed to create a host".to_owned()
         }

@@ -51,7 +51,8 @@ impl Watches {
                 None => format!("is missing or lacks the label {LABEL_CLUSTER_NAME}"),
             };
             facts.unwatched.push(format!(
-                "{}: {kind:?} {name} {problem}; no change is noticed until you add it",
+                "{}: {kind:?} {name} {problem}; changes to its content are not detected until you add what \
+                 is missing",
                 path(&field)
             ));
         }

@@ -195,8 +195,8 @@ fn halt(observed: &Observed, old: &[&MachineFact], new: &[&MachineFact]) -> Opti
         // Behind a load balancer it is unknown which controller fails, so the order of events decides.
         let since = record(observed)?.failing_since.as_ref().filter(|_| fails(observed, ANY_REPLICA))?.0;
         let first_new = new.iter().map(|it| it.created).min()?;
-        let message = "a component has failed since the rollout began, so it has stopped; correct the spec as the condition \
-                       ControlPlaneComponentsHealthy says, or take the change back";
+        let message = "the rollout has stopped, because a component has failed since the rollout began; correct the \
+             spec as the condition ControlPlaneComponentsHealthy says, or revert the change";
         let is_regression = old.iter().map(|it| it.created).max()? < first_new && first_new < since;
         is_regression.then(|| Halt::Regression(message.to_owned()))
     })

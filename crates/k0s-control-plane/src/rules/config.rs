@@ -142,8 +142,9 @@ pub fn port_warning(observed: &Observed) -> Option<Event> {
         "update k0s to v1.34, "
     };
     let message = format!(
-        "the endpoint has port {}, but k0s sends pods to port {port} of the load balancer; forward that too, or {remedy}set \
-         spec.k0sConfigSpec.k0s.spec.api.externalAddress to \"{endpoint}\" and replace the Machines with spec.rollout.after",
+        "the endpoint has port {}, but k0s sends pods to port {port} of the load balancer; forward that \
+         port too, or {remedy}set spec.k0sConfigSpec.k0s.spec.api.externalAddress to \"{endpoint}\" and \
+         replace the Machines with spec.rollout.after",
         endpoint.port
     );
     Some(Event::warning(events::ENDPOINT_PORT_MISMATCH, message))

@@ -87,7 +87,7 @@ pub fn obstacle(observed: &Observed, step: &Step) -> Option<(Reason, String)> {
     let remedy = if awaits_holder {
         "only new controllers get this virtual address, so add or replace one"
     } else {
-        "make it lead to the controllers"
+        "make the new endpoint forward to the controllers"
     };
     let message = format!(
         "the cluster does not answer at its new endpoint {new}, so the kubeconfig keeps {former}; {remedy}, or set \
@@ -108,8 +108,9 @@ pub fn advice(observed: &Observed) -> Option<String> {
     let names: Vec<_> =
         observed.machines.iter().filter(|it| left_at(observed, it).is_some()).map(OwnMachine::name).collect();
     Some(format!(
-        "the endpoint has changed from {former} to {}, which only new Machines get; replace {} with \
-         spec.rollout.after, then replace the workers and fetch the kubeconfig again; keep {former} working until then",
+        "the endpoint has changed from {former} to {}, which only new Machines get; replace {} by setting \
+         spec.rollout.after, then replace the workers and fetch the kubeconfig again. Keep {former} working \
+         until then",
         present(observed)?,
         names.join(", ")
     ))
@@ -177,10 +178,11 @@ pub fn why_held(observed: &Observed, name: &str) -> String {
         "is the endpoint; undo the change or repair the host, or first move spec.controlPlaneEndpoint of the Cluster \
          to a load balancer or a virtual address"
     } else {
-        "was the endpoint; first replace the workers and kubeconfigs from that time"
+        "was the endpoint; first replace the workers and kubeconfigs that still use it"
     };
     format!(
-        "Machine {name} stays, because its address {host} {why}; to let it go, delete it or annotate it with \
-         {ANNOTATION_DELETE_MACHINE}=true, which cuts off everything that still uses this address"
+        "Machine {name} is not deleted, because its address {host} {why}. To remove the Machine anyway, \
+         delete it or annotate it with {ANNOTATION_DELETE_MACHINE}=true, which cuts off everything that \
+         still uses this address"
     )
 }

@@ -46,7 +46,7 @@ pub fn advice(observed: &Observed) -> Option<String> {
     let is_first =
         !observed.is_founded() && observed.machines.iter().filter(|it| !it.object.is_deleting()).count() == 1;
     let remedy = if is_first {
-        "delete the Machine to have it replaced, which discards whatever was stored in it"
+        "delete the Machine to have it replaced, which discards any data on it"
     } else if !observed.is_founded()
         || endpoint::former(observed).is_some()
         || tunnel::kubeconfigs::is_or_was_way(observed)
@@ -56,12 +56,13 @@ pub fn advice(observed: &Observed) -> Option<String> {
     } else if observed.storage() == membership::Storage::Local
         || endpoint::held_by(observed, machine) == Some(endpoint::host_of(&present.host))
     {
-        "it cannot be replaced while the cluster runs, so create the Cluster again, from a Snapshot if you need its data"
+        "the Machine cannot be replaced while the cluster runs, so create the Cluster again, from a \
+         Snapshot if you need its data"
     } else {
         "replace it by setting spec.rollout.after, and then replace the workers"
     };
     Some(format!(
-        "Machine {} was set up for {former} and keeps that, but the endpoint is now {present}; {remedy}",
+        "Machine {} was set up for {former} and still uses that address, but the endpoint is now {present}; {remedy}",
         machine.name()
     ))
 }

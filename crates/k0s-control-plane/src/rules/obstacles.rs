@@ -24,8 +24,8 @@ pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
              the infrastructure provider creates one"
         }
         Some(_) if observed.object.spec.wanted_version().is_none() => {
-            let message =
-                "spec.version: no Machine tells which version this cluster runs; set it to that version";
+            let message = "spec.version: the field is empty, and no Machine shows which version this cluster runs; \
+                 set it to that version";
             return Some((reason::INVALID_SPEC, message.to_owned()));
         }
         Some(_) => return None,

@@ -104,7 +104,9 @@ pub fn condition(observed: &Observed, facts: &Facts) -> Option<Condition> {
              -n {namespace}`"
         )
     } else {
-        "none can be moved, because each is paused, skips its leave or is the endpoint".to_owned()
+        "no controller can be moved, because each is paused, is annotated to skip leaving etcd, or has the \
+         endpoint's address"
+            .to_owned()
     };
     let (most, fewest) = (count(domain), count(emptiest));
     let message = format!(

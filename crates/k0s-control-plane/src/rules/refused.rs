@@ -158,9 +158,9 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
         observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
     if differs("database").is_some() && !confirmed {
         return Some(format!(
-            "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would found a \
-             second cluster; set it back, or annotate the control plane with {SAME_DATABASE}={} if only its address \
-             has changed",
+            "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would \
+             initialize a second cluster; set it back, or annotate the control plane with \
+             {SAME_DATABASE}={} if only the database's address has changed",
             wanted["database"]
         ));
     }

@@ -102,9 +102,11 @@ impl Report<'_> {
         let others = changing.filter(|it| !it.awaits_adoption()).filter_map(|machine| {
             let name = machine.name();
             match self.controller(machine).and_then(|one| self.held(one)) {
-                Some(why) if why != self.message => Some(format!("Machine {name} is held: {why}")),
+                Some(why) if why != self.message => {
+                    Some(format!("Machine {name} is held back from deletion: {why}"))
+                }
                 _ if self.message.contains(name) => None,
-                Some(_) => Some(format!("Machine {name} is held until then")),
+                Some(_) => Some(format!("Machine {name} is held back from deletion until then")),
                 None if machine.object.is_deleting() => Some(format!("Machine {name} is being deleted")),
                 None => Some(format!("Machine {name} has not joined yet")),
             }

@@ -47,7 +47,8 @@ impl Report<'_> {
         } else if conditions::is_true(&all, HEALTH_CHECK_SUCCEEDED) {
             all.remove(at);
         } else if machine.lacks_only_a_node() {
-            let why = "this controller has no kubelet; set checks.nodeStartupTimeoutSeconds of the MachineHealthCheck to 0";
+            let why = "this controller has no kubelet, so it never gets a Node and fails its health check; set \
+                 checks.nodeStartupTimeoutSeconds of the MachineHealthCheck to 0";
             (all[at].reason, all[at].message) = (remediated::CANNOT_BE_REMEDIATED.name.into(), why.into());
         } else if fact.mark.is_some() && !fact.skip_remediation {
             let deferral = self.deferral(fact);
@@ -153,10 +154,12 @@ impl Report<'_> {
             return Condition::new(health::TYPE, ConditionStatus::Unknown, health::CONNECTION_DOWN, why);
         };
         let words = |cause| of_cause(self.observed, &cause).1;
-        let held = self.held(one).map(|why| format!("the Machine is held and stays a member: {why}"));
+        let held = self
+            .held(one)
+            .map(|why| format!("the Machine's deletion is blocked, and it remains an etcd member: {why}"));
         match one.role {
             Role::Joiner => joining(),
-            Role::Former => bad(health::LEAVING, "the controller has left"),
+            Role::Former => bad(health::LEAVING, "the controller has left the control plane"),
             Role::Voter if one.is_leaving() => bad(health::LEAVING, &words(Cause::Leaving(one.name()))),
             Role::Voter if works(one) => {
                 Condition::new(health::TYPE, true, health::HEALTHY, held.unwrap_or_default())

@@ -120,7 +120,7 @@ fn c81_what_does_not_match_is_named_and_nothing_is_changed() {
     refused("Secret c-ca cannot be used", |it| {
         it.adoption.secrets.insert("ca", UsersSecret::of("ca", from_value(json!({})).unwrap()));
     });
-    refused("Machine m1 has another pki/sa.pub", |it| {
+    refused("Machine m1 has a pki/sa.pub that differs", |it| {
         set_host(it, 1, 1, |found| drop(found.keys.insert("sa".into(), "x".into())));
     });
     refused("etcd member host2 at 10.0.0.2 has no Machine", |it| it.machines.truncate(2));

@@ -139,7 +139,9 @@ fn i24_the_kubeconfig_moves_when_the_machines_are_marked_and_the_endpoint_answer
     assert_eq!(route(&observed).unwrap(), "https://192.0.2.1:6443");
     set_kubeconfig(&mut observed, "192.0.2.1", "issued");
     assert_eq!((plan(&observed).step, &*route(&observed).unwrap()), ("Settled", "https://192.0.2.1:6443"));
-    assert!(warning(&observed, "EndpointMoved").unwrap().contains("m0, m1, m2 with spec.rollout.after"));
+    assert!(
+        warning(&observed, "EndpointMoved").unwrap().contains("m0, m1, m2 by setting spec.rollout.after")
+    );
     edit(&mut observed, json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}));
     assert_says(&observed, "creating Machine");
     assert_eq!(next_api(&observed)["externalAddress"], "192.0.2.1");
@@ -214,7 +216,10 @@ fn i40_a_first_controller_for_a_former_endpoint_is_replaced_only_if_it_cannot_ha
     for _ in ["at once", "after its time to join"] {
         assert_eq!(plan(&started).effects, []);
         assert!(warning(&started, "EndpointMoved").unwrap().contains("delete the Machine"));
-        assert_says(&started, "set up for lb and keeps that, but the endpoint is now 192.0.2.1:6443");
+        assert_says(
+            &started,
+            "set up for lb and still uses that address, but the endpoint is now 192.0.2.1:6443",
+        );
         started.now += jiff::SignedDuration::from_hours(1);
     }
     move_to(&mut started, "lb");
@@ -239,5 +244,5 @@ fn i40_a_first_controller_is_said_to_keep_a_former_node_address() {
     let mut observed = founding(true);
     edit(&mut observed, json!({"k0sConfigSpec": {"nodeAddress": {"ipv4": ["eth1"]}}}));
     assert_eq!(plan(&observed).effects, []);
-    assert_says(&observed, "keeps the former values (spec.k0sConfigSpec has changed); delete the Machine");
+    assert_says(&observed, "keeps the old values (spec.k0sConfigSpec has changed); delete the Machine");
 }

@@ -85,7 +85,10 @@ fn i32_a_controller_from_the_second_of_a_deletion_is_not_its_successor() {
     delete_first(&mut observed);
     let deleted = machine(&mut observed, 0).metadata.deletion_timestamp.clone();
     machine(&mut observed, 2).metadata.creation_timestamp = deleted;
-    assert_eq!(plan(&observed).message, "restoring 3 controllers, although the spec is not followed");
+    assert_eq!(
+        plan(&observed).message,
+        "scaling back to 3 controllers, although the current spec cannot be applied"
+    );
 }
 
 #[test]

@@ -317,7 +317,10 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
     let client = |node: &str| TunnelClient { node: node.into(), settings: "former".into() };
     observed.tunnel.clients.ready = vec![client("m0"), client("cp-bbbbb")];
     let held = plan(&observed);
-    assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
+    assert!(
+        held.effects.is_empty() && held.message.contains("m0 is not deleted until a tunnel client"),
+        "{held:?}"
+    );
     observed.tunnel.clients.settings = Some("former".into());
     observed.tunnel.clients.has_available = true;
     assert!(corrects_clients(&observed), "their image may be one that only the old hosts have");

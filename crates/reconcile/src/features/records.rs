@@ -96,8 +96,8 @@ impl Records {
         let ObjectId { resource, namespace, name } = &place.id;
         let given_up = names(place.annotations.get(GIVE_UP)).chain(features.iter().copied()).collect();
         let message = format!(
-            "{} {name} uses {}, {cause}, or give that up with: kubectl annotate -n {} {}.{} {name} --overwrite \
-             '{GIVE_UP}={}'",
+            "{} {name} uses {}, {cause}, or continue without those features by running: kubectl annotate -n \
+             {} {}.{} {name} --overwrite '{GIVE_UP}={}'",
             resource.kind,
             list(features),
             namespace.as_deref().unwrap_or_default(),

@@ -85,8 +85,8 @@ fn p44_the_command_in_the_message_gives_up_all_that_is_unknown_in_the_whole_clus
     let records = control_plane(&[(RECORD, "a,b,c")], &[(COPY, "a,b"), (GIVE_UP, "earlier")]);
     assert_eq!(
         records.unknown(&["a"]).unwrap().message,
-        "Cluster shop uses b,c, which this version of k0smotron does not know; upgrade k0smotron again, or give that \
-         up with: kubectl annotate -n n clusters.cluster.x-k8s.io shop --overwrite \
+        "Cluster shop uses b,c, which this version of k0smotron does not know; upgrade k0smotron again, or continue \
+         without those features by running: kubectl annotate -n n clusters.cluster.x-k8s.io shop --overwrite \
          'k0smotron.io/give-up-features=b,c,earlier'"
     );
     assert_eq!(records.unknown(&["a", "b", "c"]), None);

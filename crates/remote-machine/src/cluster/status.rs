@@ -25,8 +25,8 @@ fn ignored_endpoint(observed: &Observed) -> Option<String> {
     let (own, used) = (observed.remote.spec.control_plane_endpoint.as_ref()?, observed.endpoint.as_ref()?);
     (*own.host.as_ref().filter(|it| !it.is_empty())? != used.host || own.port? != used.port).then(|| {
         format!(
-            "spec.controlPlaneEndpoint has no effect, because the Cluster already has {used}; to move the cluster, \
-             change that field of the Cluster too, or else correct this one"
+            "spec.controlPlaneEndpoint has no effect, because the Cluster already has {used}; to move the \
+             cluster, change spec.controlPlaneEndpoint of the Cluster too, or else correct the field here"
         )
     })
 }

@@ -170,8 +170,8 @@ pub(super) fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Resu
 pub(super) fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
     let Some(remains) = found.installed_k0s().filter(|_| job.must_remove_k0s) else { return Ok(()) };
     let message = format!(
-        "spec.cleanUpCommands have left {remains} on a first controller that may run a cluster; they must remove k0s \
-         and its data, and must succeed when they are repeated"
+        "spec.cleanUpCommands have left {remains} on the first controller, which may still run a cluster; \
+         the commands must remove k0s and its data, and must succeed when they are repeated"
     );
     Err(Failure::new(Reason::CleanUpFailed, message))
 }

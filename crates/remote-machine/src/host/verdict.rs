@@ -44,7 +44,7 @@ pub fn judge(
             (true, RunState::Running) => {
                 return Err(Failure::new(
                     Reason::HostBusy,
-                    format!("run {id} of this machine, with former bootstrap data, is still in progress"),
+                    format!("run {id} of this machine, with earlier bootstrap data, is still in progress"),
                 ));
             }
             (true, RunState::Partial | RunState::Empty) => return Ok(Verdict::Redo),

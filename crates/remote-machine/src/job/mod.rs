@@ -145,7 +145,7 @@ impl Jobs {
             let woken = tokio::time::timeout(outcome::START_LIMIT, changes.next()).await;
             anyhow::ensure!(
                 woken.is_ok(),
-                "the deletion of Job {name} does not end; see its pods and finalizers"
+                "the deletion of Job {name} is stuck; check its pods and finalizers"
             );
         }
         self.delete_secret(&name).await

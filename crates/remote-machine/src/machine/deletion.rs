@@ -144,8 +144,9 @@ fn leave_k0s(observed: &Observed, why: &str, dirty: bool) -> Step {
         return remove_finalizer(why, dirty);
     }
     let message = format!(
-        "{why}; this first controller may have founded a cluster, and the next one would found a second with the same \
-         CA, so change that setting, or run `k0s stop` and `k0s reset` on the host and then skip the clean-up"
+        "{why}. This first controller may have initialized a cluster, and its replacement would initialize \
+         a second one with the same CA; change that setting, or run `k0s stop` and `k0s reset` on the host \
+         and then skip the clean-up"
     );
     Step::CleanUpFailed {
         failure: Failure::new(Reason::CleanUpFailed, message),

@@ -98,7 +98,7 @@ fn no_free_host(observed: &Observed) -> String {
         .iter()
         .take(HOSTS_SHOWN)
         .map(|(name, state)| match state {
-            HostState::Free => format!("{name} is kept for a controller that waits"),
+            HostState::Free => format!("{name} is kept for a controller that is waiting for a host"),
             _ => format!("{name} {state}"),
         })
         .collect();
@@ -139,7 +139,9 @@ fn bootstrap(observed: &Observed, step: &Step) -> Condition {
         _ if observed.deleting() => before_deletion(observed),
         _ if adoption::is_reported(observed) => not_yet(
             bootstrap::WAITING_FOR_ADOPTION,
-            "the host is left as it is until the K0sControlPlane adopts the cluster; see its condition Reconciled".to_owned(),
+            "the host is left as it is until the K0sControlPlane adopts the cluster; see the \
+             K0sControlPlane's condition Reconciled"
+                .to_owned(),
         ),
         Step::Working { last: None } => not_yet(bootstrap::PROVISIONING, progress(observed)),
         _ => not_yet(bootstrap::PROVISIONING, "connecting to the host".to_owned()),
@@ -200,7 +202,8 @@ fn deleting(step: &Step) -> Condition {
 
 fn clean_up_failed(failure: &Failure) -> String {
     format!(
-        "{failure}; it is tried again; to delete the RemoteMachine without cleaning the host, set annotation {SKIP_CLEAN_UP}: \"true\""
+        "{failure}; the clean-up is tried again. To delete the RemoteMachine without cleaning the host, set \
+         annotation {SKIP_CLEAN_UP}: \"true\""
     )
 }
 

@@ -38,9 +38,9 @@ pub(super) fn clean(observed: &Observed) -> Condition {
         }
         _ if let Some(name) = observed.host.annotations().get(NOT_UNDONE) => {
             let message = format!(
-                "RemoteMachine {name} has run bootstrap data of another provider here, and no cleanUpCommands have undone \
-                 that; another Machine may take the host at any time, so pause this object and check that it is not \
-                 reserved before you reset the host"
+                "RemoteMachine {name} has run another provider's bootstrap data on this host, and no \
+                 cleanUpCommands have undone its changes; pause this object, check that it is not reserved, \
+                 and then reset the host. Until you pause it, another Machine may take the host at any time"
             );
             Condition::new(clean::TYPE, false, clean::BOOTSTRAP_NOT_UNDONE, message)
         }

@@ -190,7 +190,8 @@ fn mismatch(target: Peer<'_>, trust: &Trust, shown: &str) -> Failure {
     let (hop, spec, accept) = (target.0, target.0.path(), target.0.accept_new_key());
     let message = format!(
         "{target} has host key {shown}, but {known} is expected; if the {hop} was reinstalled, correct \
-         {spec}.hostKeys or set annotation {accept}: \"true\"; otherwise another computer may be answering in its place"
+         {spec}.hostKeys or set annotation {accept}: \"true\". Otherwise another computer may be answering \
+         in its place"
     );
     Failure::new(Reason::HostKeyMismatch, message)
 }
@@ -255,7 +256,9 @@ async fn authenticate(handle: &mut Handle<Guard>, target: Peer<'_>, key: &UserKe
         AuthResult::Failure { .. } => Err(Failure::new(
             Reason::AuthFailed,
             format!(
-                "{target} refuses user {} with the {} key of {spec}.sshKeyRef; add its public key to the user's authorized_keys, or correct {spec}.user or the Secret; if those are right, check PermitRootLogin, AllowUsers, AllowGroups and PubkeyAcceptedAlgorithms in sshd_config",
+                "{target} refuses user {} with the {} key of {spec}.sshKeyRef; add its public key to the \
+                 user's authorized_keys, or correct {spec}.user or the Secret. If those are right, check \
+                 PermitRootLogin, AllowUsers, AllowGroups and PubkeyAcceptedAlgorithms in sshd_config",
                 target.user,
                 key.algorithm()
             ),

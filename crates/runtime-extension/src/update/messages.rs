@@ -46,8 +46,8 @@ pub fn of(observed: &Observed, wait: &Wait) -> String {
         ),
         Wait::Survey => format!("checking whether k0s {version} would start on the host"),
         Wait::WouldNotStart(why) => format!(
-            "the update is held back: {why}; to update anyway, annotate the Machine with {ALLOW_UNSAFE_UPDATE}={version}; \
-             going back to an older minor version replaces the Machine"
+            "the update is held back: {why}; to update anyway, annotate the Machine with \
+             {ALLOW_UNSAFE_UPDATE}={version}. Going back to an older minor version replaces the Machine"
         ),
         Wait::PlanForOtherWorkers => format!(
             "waiting for the update of {}, because autopilot carries out one Plan at a time",
@@ -59,8 +59,9 @@ pub fn of(observed: &Observed, wait: &Wait) -> String {
             observed.control_plane.as_deref().unwrap_or_default()
         ),
         Wait::ForeignPlan => format!(
-            "the workload cluster has a Plan that somebody else has created (id {}, {state}); when it is no longer \
-             needed, run `kubectl delete plan {PLAN_NAME}` there",
+            "the workload cluster has a Plan that somebody else has created (id {}, {state}); autopilot \
+             runs only one Plan at a time, so when that one is no longer needed, run `kubectl delete plan \
+             {PLAN_NAME}` there",
             plan.id
         ),
     }
@@ -71,17 +72,18 @@ fn stuck(observed: &Observed, status: &str) -> String {
     match status {
         "" => format!(
             "autopilot on the host does not answer; if the name of the host is not {node}, set \
-             AUTOPILOT_HOSTNAME={node} in the environment of its service k0sworker, and restart that; or delete the \
-             Machine to replace it"
+             AUTOPILOT_HOSTNAME={node} in the environment of its service k0sworker, and restart that \
+             service. Otherwise delete the Machine to replace it"
         ),
         "Cordoning" => format!(
-            "Node {node} cannot be drained; see which pods stay on it, and run `kubectl get poddisruptionbudgets -A` in \
-             the workload cluster"
+            "Node {node} cannot be drained; check which pods remain on it, and run `kubectl get \
+             poddisruptionbudgets -A` in the workload cluster"
         ),
         "Downloading" => format!("the host is still downloading {}", url(observed)),
         _ => format!(
-            "k0s has not come back as {version} (autopilot reports {status}), and Node {node} stays cordoned; see the \
-             log of k0sworker on the host; if {} is another version, correct downloadURL, which may contain {{version}}, {}",
+            "k0s has not come back as {version} (autopilot reports {status}), and Node {node} stays \
+             cordoned; see the log of k0sworker on the host. If {} is a different version, correct \
+             downloadURL, which may contain {{version}}, {}",
             url(observed),
             where_to_correct(observed)
         ),
@@ -104,11 +106,11 @@ fn failed(observed: &Observed, next_attempt: Timestamp) -> String {
         ),
         _ if plan.description.is_empty() => {
             format!(
-                "the Plan is {}; see `kubectl get plan {PLAN_NAME} -o yaml` in the workload cluster",
+                "the autopilot Plan is {}; see `kubectl get plan {PLAN_NAME} -o yaml` in the workload cluster",
                 plan.state
             )
         }
-        _ => format!("the Plan is {}: {}", plan.state, plan.description),
+        _ => format!("the autopilot Plan is {}: {}", plan.state, plan.description),
     };
     format!("{cause}; the next attempt is at {next_attempt}, or at once after a correction")
 }

@@ -27,7 +27,7 @@ const JOINING: Phrases = &[
 ];
 const DELETED: Phrases = &[
     "deleting Machine {}, because",
-    "Machine {} leaves after its drain",
+    "Machine {} leaves etcd after its Node is drained",
     "Machine {} is held",
     "{} to leave etcd",
     "Machine {} stays in etcd for now",

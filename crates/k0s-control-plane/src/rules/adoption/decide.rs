@@ -60,8 +60,8 @@ pub fn decide(observed: &Observed, facts: &Facts) -> Option<Step> {
 fn unknown_host(observed: &Observed) -> Option<String> {
     if observed.machines.is_empty() {
         return Some(format!(
-            "waiting for a Machine for each running controller; to found a new cluster instead, remove the annotations \
-             {ADOPT} and {REPORT}"
+            "waiting for a Machine for each running controller; to initialize a new cluster instead, remove \
+             the annotations {ADOPT} and {REPORT}"
         ));
     }
     observed.candidates().find_map(|machine| {
@@ -121,8 +121,9 @@ let is_in_use = observed.is_initialized() || users.iter().any(|(_, keys)| keys.g
 if is_in_use && suffix == k0s::names::FRONT_PROXY_KEY_PAIR.0 { return None; }
 if is_in_use {
                     return Some(format!(
-                        "{user} has another pki/{public} than Secret {name} and other controllers; check its address, or \
-                         copy that key pair from them and restart its k0s"
+                        "{user} has a pki/{public} that differs from Secret {name} and from the other \
+                         controllers; check its address, or copy that key pair from another controller and \
+                         restart its k0s"
                     ));
                 }
                 format!("differs from what {user} uses")

@@ -54,10 +54,16 @@ fn lines(observed: &Observed, facts: &Facts) -> Vec<String> {
          whole or not at all, because k0s deletes the objects that a folder lacks"
             .to_owned(),
     );
-    all.push("workers may use the address of one controller; before you replace that, check the server in their kubelet.conf".to_owned());
+    all.push(
+        "workers may use the address of one controller; before you replace that controller, check the \
+         server in the workers' kubelet.conf"
+            .to_owned(),
+    );
     if observed.adoption.secrets.get(KUBECONFIG).is_some_and(|it| it.meta.owner_references.is_none()) {
         let name = kubeconfig_secret(observed.cluster_name());
-        all.push(format!("your Secret {name} is not renewed; delete it to get one that is"));
+        all.push(format!(
+            "your Secret {name} is not renewed; delete it, and the manager creates one that it renews"
+        ));
     }
     all.push(
         "after the adoption, deleting a Machine or the Cluster resets its hosts and erases their k0s data"
@@ -79,7 +85,8 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
     let endpoint = observed.cluster.as_ref().and_then(|it| it.endpoint());
     if endpoint.is_some_and(|endpoint| machine.addresses().any(|it| it.address == endpoint.host)) {
         parts.push(
-            "the Cluster's endpoint is its address, and goes away with it unless that is a virtual one"
+            "the Cluster's endpoint is its address, so deleting this Machine breaks the endpoint unless \
+             that is a virtual IP address"
                 .to_owned(),
         );
     }

@@ -198,12 +198,15 @@ pub fn misfit(observed: &Observed, stored: &Stored) -> Option<String> {
     let spec = &observed.object.spec;
     let Some(database) = spec.database() else {
         return Some(
-            "this cluster has a data source or an external etcd; restore that with its own tools".into(),
+            "this cluster has a data source or an external etcd; restore that database with its own tools"
+                .into(),
         );
     };
     if stored.etcd_prefix.is_some() {
         return Some(
-            "it holds a hosted etcd, whose keys have a prefix; restore it into a hosted cluster".into(),
+            "it was taken from a hosted control plane's etcd, whose keys have a prefix; restore it into a \
+             hosted cluster"
+                .into(),
         );
     }
     stored.misfit(database, &spec.k0s_version()?, None).or_else(|| {
@@ -226,7 +229,8 @@ pub fn hide_strangers(observed: &mut Observed) {
         }
     };
     if !observed.machines.iter().any(is_shown) {
-        let why = "the cluster at the endpoint does not show this controller yet; if that lasts, stop k0s on the former hosts";
+        let why = "the cluster that answers at the endpoint does not list the restored controller yet; if this \
+             lasts, stop k0s on the former hosts";
         observed.workload = Reach::No(why.to_owned());
     }
 }

@@ -141,8 +141,9 @@ fn unconfirmed_endpoint(observed: &Observed, endpoint: &ApiEndpoint) -> Option<S
     let is_at_risk = observed.is_initialized() && kubeconfigs::may_be_only_way(observed);
     (former != endpoint && is_at_risk && !is_confirmed).then(|| {
         format!(
-            "the endpoint of the Cluster has changed from {former} to {endpoint}, and a wrong one would cut the cluster off; \
-             set it to {former} if that works, or check that the controllers reach the API at the new one, and annotate this object with \
+            "the endpoint of the Cluster has changed from {former} to {endpoint}, and a wrong one would cut \
+             the cluster off from the tunnel; set it to {former} if that still works. Otherwise check that \
+             the controllers reach the API at the new endpoint, and annotate this object with \
              {TUNNEL_ENDPOINT}={endpoint}"
         )
     })
@@ -202,8 +203,8 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
     };
     (!observed.tunnel.clients.ready.iter().any(|client| stays(&client.node))).then(|| {
         format!(
-            "Machine {} stays until a client of the tunnel runs on another node; see the pods of Deployment \
-             kube-system/frpc in the workload cluster",
+            "Machine {} is not deleted until a tunnel client runs on another node; see the pods of \
+             Deployment kube-system/frpc in the workload cluster",
             leaving.name()
         )
     })

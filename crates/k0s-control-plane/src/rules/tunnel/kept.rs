@@ -102,7 +102,7 @@ pub(super) fn holds_back(observed: &Observed, kept: &Kept, step: &membership::St
     (observed.is_initialized() && has_seen_no_node(observed, kept)).then(|| {
         let secret = kubeconfig_secret(observed.cluster_name());
         format!(
-            "Machine {name} stays until Cluster API finds its Node with Secret {secret}, and can drain it"
+            "Machine {name} is not deleted until Cluster API finds its Node with Secret {secret}, and can drain it"
         )
     })
 }
@@ -150,8 +150,8 @@ pub(super) fn state(observed: &Observed, kept: &Kept) -> (Reason, String) {
     let is_silent = kept.for_managers && observed.workload.why_not().is_some();
     if is_silent || observed.tunnel.server.is_none() {
         let message = format!(
-            "the tunnel that the Go manager created does not answer; check Deployment and Service {} here, and Deployment \
-             kube-system/frpc in the workload cluster",
+            "the tunnel that the Go manager created does not answer; check Deployment and Service {} in the \
+             management cluster, and Deployment kube-system/frpc in the workload cluster",
             name(observed, SERVER)
         );
         return (reasons::NOT_REACHED, message);

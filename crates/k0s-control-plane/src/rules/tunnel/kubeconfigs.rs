@@ -132,8 +132,8 @@ pub fn route_event(observed: &Observed) -> Option<Event> {
     let secret = observed.tunnel.kubeconfig.as_ref().filter(|it| it.annotation(REACHED_THROUGH).is_none())?;
     (is_only_way(observed) && matches!(observed.keys.action, Some(Action::WriteKubeconfig(_)))).then(|| {
         let message = format!(
-            "the endpoint does not answer, so Secret {} leads through the tunnel from now on; outside the management \
-             cluster use Secret {}",
+            "the endpoint does not answer, so Secret {} connects through the tunnel from now on; outside \
+             the management cluster use Secret {}",
             secret.name(),
             wanted_names(observed).join(" or ")
         );

@@ -87,8 +87,8 @@ fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, 
     // A worker needs a token, which cannot be created without a way to the API.
     let has_worker = observed.workers > 0 && observed.is_initialized();
     if !observed.has_kubelets() && !has_worker {
-        let message = "the client of the tunnel is a pod, and there is no node that could run it; add --enable-worker \
-                       to spec.k0sConfigSpec.args";
+        let message = "the tunnel client is a pod, and there is no node that could run it; add --enable-worker to \
+             spec.k0sConfigSpec.args";
         return (reasons::NEEDS_NODE, message.to_owned());
     }
     let then = match (observed.is_initialized(), kubeconfigs::is_only_way(observed)) {
@@ -101,9 +101,10 @@ fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, 
         ),
     };
     let message = format!(
-        "no client is connected to {}; if this lasts, check the pod of Deployment {} here and the pods of Deployment \
-         kube-system/frpc in the workload cluster, whose nodes must also reach the endpoint {}. If the hosts cannot reach the \
-         first address, correct {FIELD}.serverAddress{then}",
+        "no client is connected to {} (the tunnel server); if this lasts, check the pod of Deployment {} \
+         in the management cluster and the pods of Deployment kube-system/frpc in the workload cluster, \
+         whose nodes must also reach the endpoint {}. If the hosts cannot reach the tunnel server, correct \
+         {FIELD}.serverAddress{then}",
         record.server.socket(),
         name(observed, SERVER),
         record.endpoint

@@ -95,14 +95,14 @@ pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
         disruptive: true,
         ..Plan::nothing(step, why)
     };
-    let mut progress = "the manager cleans it when it answers".to_owned();
+    let mut progress = "the manager cleans the host automatically when it answers again".to_owned();
     match task.map(|task| (&task.state, task.failures)) {
         None => plan.effects.push(Effect::Act(Action::Await)),
         Some((State::LoggedIn, _)) => {
             return only("CleanUp", "the host is back", Effect::Act(Action::CleanUp));
         }
         Some((State::Cleaned { .. } | State::NotOurs { in_use: false, .. }, _)) => {
-            let why = "the host is back, and its cleanup has run";
+            let why = "the host is reachable again, and its cleanup has run";
             return Plan {
                 events: vec![Event::normal(events::CLEANED, why)],
                 ..only(
@@ -130,7 +130,7 @@ pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
         Some(_) => {}
     }
     if let Some(failure) = task.and_then(|task| task.last.as_ref()) {
-        progress = format!("the manager keeps trying ({failure})");
+        progress = format!("the manager keeps trying to clean the host ({failure})");
     }
     for condition in plan.conditions.iter_mut().filter(|it| it.type_ == clean::TYPE) {
         condition.message = format!("{}; otherwise {progress}", condition.message);
