@@ -55,7 +55,8 @@ impl Rewrites {
             Progress { pass: pass.to_owned(), next_page: former.next_page, ..Progress::default() };
         if let Err(why) = without_permit(Box::pin(turn(workload, &mut progress))).await {
             let message = format!(
-                "{why}; repair the admission webhook, or create a missing namespace again; all keys are kept"
+                "{why}; if an admission webhook refuses the write, repair it, and if the Secret's namespace \
+                 is missing, create it again. All encryption keys are kept meanwhile"
             );
             progress.failure = Some(PushFailure::after(former.failure, pass, false, message, clock::now()));
         }

@@ -99,7 +99,10 @@ pub enum Next {
 pub fn next(facts: &Facts<'_>) -> Next {
     let Found::Keys(ring) = facts.found else { return without_keys(facts) };
     if let Some(Server { name, stamp, .. }) = facts.servers.iter().find(|it| !ring.agrees_with(&it.stamp)) {
-        return unusable(facts, &format!("has the keys {}, but {name} has {stamp}", ring.stamp()));
+        return unusable(
+            facts,
+            &format!("has the keys {}, but the API server of {name} uses {stamp}", ring.stamp()),
+        );
     }
     // A Secret that a user has created again may not say that its key has yet to write.
     let raised = facts.wanted.filter(|wanted| *wanted > ring.generation || ring.writer() == Keyring::PLAIN);
@@ -149,7 +152,8 @@ fn unusable(facts: &Facts<'_>, what: &str) -> Next {
 
 fn in_the_way(cluster: &str) -> String {
     format!(
-        "spec.secretsEncryption needs the name of Secret {}, which has no usable keyring; move its content to another Secret and delete it, or undo the change",
+        "Secret {} has the name that spec.secretsEncryption needs, but holds no usable keyring; move its \
+         content to another Secret and delete it, or undo the change",
         secret_name(cluster)
     )
 }

@@ -115,7 +115,8 @@ impl Findings {
                     (State::Failing(failure), State::Working) => {
                         let problem = self.problem(component, failure, name);
                         return Some(Halt::Regression(format!(
-                            "{problem}; it works on {kept}, so the rollout has stopped; correct the spec, or take the change back"
+                            "{problem}; it works on {kept}, so the rollout has stopped. To continue, \
+                             correct the spec or revert the change"
                         )));
                     }
                     (State::Failing(_) | State::Starting, _) => {

@@ -100,8 +100,8 @@ impl Report<'_> {
             Contact::Foreign => (
                 ConditionStatus::False,
                 unless_lost(endpoint::ENDPOINT_FOREIGN),
-                "leads from the manager to a server without this cluster's certificate; check the address, its DNS record, and \
-                 that its load balancer passes TLS through",
+                "answers the manager with a certificate that is not this cluster's; check the address, its \
+                 DNS record, and that its load balancer passes TLS through",
             ),
         };
         Some(Condition::new(endpoint::TYPE, status, reason, format!("{address} {message}")))
@@ -121,12 +121,12 @@ impl Report<'_> {
         // The API server takes its gates from a file, which follows the spec.
         let has_gates = paths.iter().any(|path| path.contains(".spec.featureGates"));
         let urgency = if has_gates {
-            " before a replica is replaced, whose API server would still get them"
+            " before a replica is replaced, because a new API server would still get these feature gates"
         } else {
             ""
         };
         let message = format!(
-            "with the new settings {}; the former settings are back; correct {}{urgency}",
+            "with the new settings {}; rolled back to the previous settings, so correct {}{urgency}",
             rolled_back.cause,
             paths.join(", ")
         );

@@ -44,7 +44,8 @@ impl Snapshots {
     pub async fn with_session(&self, namespace: &str, store: Store) -> Result<Store, String> {
         let Some(role) = store.role() else { return Ok(store) };
         let sessions = SESSIONS.get().ok_or(
-            "The store's Secret has AWS_ROLE_ARN, but the manager has no STS; start the manager with --sts-url",
+            "The store's Secret has AWS_ROLE_ARN, but the manager has no Security Token Service (STS) \
+             endpoint; start the manager with --sts-url",
         )?;
         let session = sessions.of(self.context.client(), namespace, role).await;
         let session = session.map_err(|why| format!("Cannot assume the role {}: {why}", role.arn()))?;

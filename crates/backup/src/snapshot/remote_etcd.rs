@@ -31,7 +31,8 @@ pub fn source<'a>(
     }
     if addresses.is_empty() {
         return Err(
-            "no controller with an open etcd port has joined; set spec.rollout.after to replace earlier ones",
+            "no controller that exposes its etcd port has joined; set spec.rollout.after to replace the \
+             controllers that were created without that port",
         );
     }
     Ok(Source::RemoteEtcd { addresses: addresses.into_iter().collect() })

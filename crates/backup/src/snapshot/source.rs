@@ -141,7 +141,7 @@ fn sqlite(set: &StatefulSet, pod: Option<&Pod>) -> Result<Source, Obstacle> {
     })?;
     let node = spec.and_then(|spec| spec.node_name.clone());
     if node.is_none() && matches!(volume, Volume::HostPath(_)) {
-        return Err("no pod shows which node has the hostPath".into());
+        return Err("no pod is scheduled, so the node with the hostPath is unknown".into());
     }
     Ok(Source::HostedSqlite { volume, path, node })
 }

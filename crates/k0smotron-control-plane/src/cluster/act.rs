@@ -195,7 +195,8 @@ impl Actor<'_> {
         let invalid = |error| anyhow!("the spec is invalid: {}", ValidationError::join(&[error]));
         if situation.config_name(&discovered).map_err(invalid)? != name {
             bail!(
-                "Secret {name} with the k0s configuration of the running pods is gone; set the annotation k0smotron.io/restart-at to restart them with a new one"
+                "Secret {name}, which holds the k0s configuration of the running pods, is missing; set the \
+                 annotation k0smotron.io/restart-at to a new value to restart the pods with a new Secret"
             );
         }
         let credentials =

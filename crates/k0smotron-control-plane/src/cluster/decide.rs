@@ -270,7 +270,8 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
     let seen = situation.seen;
     if let Some(left) = seen.former.first() {
         let message = format!(
-            "{left} of a deleted cluster of this name still exists; garbage collection should delete it soon, otherwise check its finalizers"
+            "{left} still exists, and belongs to a deleted cluster of this name; if garbage collection does \
+             not delete it soon, check its finalizers"
         );
         return Some(Step::Refuse(reconciled::WAITING_FOR_FORMER_CLUSTER, message));
     }
@@ -300,14 +301,17 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
     let former = former_claims(seen, &situation.wanted);
     if !former.is_empty() {
         let message = format!(
-            "PVCs of a deleted cluster of this name exist: {}; they may hold the only copy of its data; give this cluster another name, remove them once nobody needs that data, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
+            "PVCs of a deleted cluster of this name exist, and may hold the only copy of its data: {}; give \
+             this cluster another name, or delete the PVCs if nobody needs that data. To reuse them \
+             instead, set the annotation k0smotron.io/reuse-volumes: \"true\"",
             former.join(", ")
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
     let replicas = other_size_of_nats(seen, &situation.wanted)?;
     let message = format!(
-        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that"
+        "the existing PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster \
+         again with that number of replicas"
     );
     Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message))
 }

@@ -360,7 +360,9 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
         labels.chain((!set.deleting).then(|| disrupt::delete_set(permit, seen, set))).collect()
     };
     let (mut message, last) = match deletion {
-        Deletion::Keep(keep) => ("making sure that the PVCs stay".to_owned(), retention::effects(seen, keep)),
+        Deletion::Keep(keep) => {
+            ("marking the PVCs to be retained".to_owned(), retention::effects(seen, keep))
+        }
         Deletion::ControlPlane | Deletion::AwaitPods(_) => {
             ("deleting the control plane".to_owned(), set(&seen.control_plane))
         }
@@ -377,16 +379,22 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
                 .collect();
             ("removing the finalizer; garbage collection deletes the rest".to_owned(), effects)
         }
-        Deletion::Orphan => {
-            ("removing the finalizer; all generated objects stay".to_owned(), vec![Effect::RemoveFinalizer])
-        }
-        Deletion::Done => {
-            (format!("finalizers of others remain: {}", seen.other_finalizers.join(", ")), Vec::new())
-        }
+        Deletion::Orphan => (
+            "removing the finalizer; all generated objects are retained".to_owned(),
+            vec![Effect::RemoveFinalizer],
+        ),
+        Deletion::Done => (
+            format!(
+                "waiting for other controllers to remove their finalizers: {}",
+                seen.other_finalizers.join(", ")
+            ),
+            Vec::new(),
+        ),
     };
     if seen.hosting != Hosting::Here && seen.has_finalizer && *deletion != Deletion::Orphan {
         let remedy = format!(
-            "; if the hosting cluster refuses that, set the annotation {}: \"true\"",
+            "; if the hosting cluster refuses the deletion, leave the objects there by setting the \
+             annotation {}: \"true\"",
             hosting::ABANDON
         );
         message.push_str(&remedy);

@@ -291,8 +291,9 @@ impl<'a> Situation<'a> {
                 if membership.disruption(step).is_some_and(|it| self.permit(it).is_err()) =>
             {
                 MemberStep::Wait(format!(
-                    "{} is not removed while another member runs on a deleted PVC, and that one can be replaced only while all \
-                     others are Ready; if the data of {0} is corrupt, delete its PVC",
+                    "{} is not removed from etcd while another member runs on a deleted PVC, and that \
+                     member can be replaced only while all others are Ready; if the data of {0} is corrupt, \
+                     delete its PVC",
                     member.name
                 ))
             }

@@ -67,7 +67,8 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     let fields = is_first_look(observed).then(|| differences(observed))?;
     (!fields.is_empty()).then(|| {
         format!(
-            "k0smotron.io Cluster {} differs from this control plane in {}; make them equal",
+            "k0smotron.io Cluster {} differs from this control plane in {}; give these fields the same \
+             values in both objects",
             cluster.name,
             fields.join(", ")
         )

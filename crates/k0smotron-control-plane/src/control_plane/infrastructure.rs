@@ -43,9 +43,10 @@ pub fn endpoint_refused(observed: &Observed, effect: &Effect, error: &kube::Erro
     }
     let (former, present) = (infrastructure.facts.endpoint.as_ref()?, observed.endpoint()?);
     let message = format!(
-        "{} {} refuses to change spec.controlPlaneEndpoint from {former} to {present}; make the API reachable at \
-         {former} and set spec.externalAddress and spec.service.apiPort (or the address of its route) to that, or create \
-         the cluster again with an address that stays. The answer was: {}",
+        "{} {} refuses to change spec.controlPlaneEndpoint from {former} to {present}; make the API \
+         reachable at {former} and set spec.externalAddress and spec.service.apiPort (or the address of its \
+         route) to that address. Otherwise, create the cluster again with a stable address. The answer was: \
+         {}",
         infrastructure.reference.kind, infrastructure.reference.name, answer.message
     );
     // This can last as long as the cluster, and must not hide errors in the spec.

@@ -117,11 +117,14 @@ pub fn plan(observed: &Observed) -> TokenPlan {
 /// The join API hands out the key of the CA, so only the user decides who reaches it (H-80).
 fn closed_port(observed: &Observed) -> Option<Event> {
     let server = observed.server().filter(|_| observed.request.role() == k0s::Role::Controller)?;
-    let end =
-        if observed.expires().is_none() { ", and then delete this request: it never expires" } else { "" };
+    let end = if observed.expires().is_none() {
+        ". The token never expires, so delete this request once they have joined"
+    } else {
+        ""
+    };
     let message = format!(
-        "the token names {server}, but the Service does not expose that port; forward it to the control plane pods, \
-         only for the hosts that join{end}"
+        "the token points to {server}, but the Service does not expose that port; forward the port to the \
+         control plane pods, only for the hosts that join{end}"
     );
     Some(Event::warning(events::JOIN_PORT_CLOSED, message))
 }

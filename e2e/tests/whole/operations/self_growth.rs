@@ -145,7 +145,7 @@ async fn limits_are_reported_in_time(cluster: &Subject, disks: &Disks) -> Result
         json!({"size": "512Mi", "maxSize": "1Gi", "storageClass": disks.class});
     cluster.create(spec).await?;
     write(cluster.client().await?, 0..48).await?;
-    let remedy = "allow that, or remove spec.storage.etcd.persistence.maxSize";
+    let remedy = "allow the expansion, or remove spec.storage.etcd.persistence.maxSize";
     cluster.until_condition("Reconciled", "ExpansionNotAllowed", remedy).await?;
     cluster.serves().await?;
     disks.allow_growth(true).await?;

@@ -27,7 +27,11 @@ pub(super) async fn keep(
     let (origin, name) = (&seen.origin, kept_cas::name(seen).context("the PVCs are gone")?);
     let found = hosted.read_secret(&origin.namespace, &name).await?;
     if found.as_ref().is_some_and(|it| !it.labels().contains_key(CLUSTER_UID)) {
-        ensure!(seen.deleting, "somebody else has created Secret {name}, which must keep the CAs; rename it");
+        ensure!(
+            seen.deleting,
+            "somebody else has created Secret {name}, whose name the manager needs for its copy of the CAs; \
+             move its content to another Secret and delete it"
+        );
         return Ok(false);
     }
     let mut data = Vec::new();

@@ -41,7 +41,10 @@ impl Reader<'_> {
         }
         let name = names::replaced(set);
         Ok(self.hosted.read_secret(&seen.origin.namespace, &name).await?.map(|_| {
-            format!("to replace StatefulSet {set}, the name of Secret {name} is needed; delete that Secret")
+            format!(
+                "StatefulSet {set} cannot be replaced, because Secret {name} has a name that the manager \
+                 needs; delete that Secret"
+            )
         }))
     }
 }
@@ -65,10 +68,12 @@ async fn refused_request(
             let why = &status.message;
             return Ok(Some(match seen.spec.max_volume_size().filter(|_| growth.size.is_self_grown) {
                 Some((field, _)) => format!(
-                    "the database needs {size}, but PVC {name} {class} cannot grow: {why}; allow that, or remove {field}"
+                    "the database needs {size}, but PVC {name} {class} cannot grow: {why}; allow the \
+                     expansion, or remove {field}"
                 ),
                 None => format!(
-                    "{field}: {size:?}: PVC {name} {class} cannot grow: {why}; allow that, or set it back to {:?}",
+                    "{field}: {size:?}: PVC {name} {class} cannot grow: {why}; allow the expansion, or set \
+                     it back to {:?}",
                     claim.fact.capacity
                 ),
             }));

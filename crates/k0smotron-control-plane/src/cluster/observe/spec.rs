@@ -35,8 +35,8 @@ impl Reader<'_> {
             && seen.keyring().is_none()
             && self.recorded_spec().await?.is_some_and(|it| it.own_encryption_flag())
         {
-            let remedy = "cannot replace your own encryption-provider-config, because the manager lacks its keys; decrypt \
-                the Secrets and remove that flag first";
+            let remedy = "cannot replace your own encryption-provider-config, because the manager lacks its keys; \
+                 decrypt the Secrets and remove that API server flag first";
             errors.push(ValidationError::new("spec.secretsEncryption", "", remedy));
         }
         let mut retry = None;

@@ -30,8 +30,8 @@ pub(super) fn mark(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situ
         && !has_own_volume
         && seen.origin.served().is_some_and(|served| served.pod != pod)
     {
-        let message =
-            "the cluster has restarted empty, because its database was on the emptyDir of the former pod";
+        let message = "the cluster has restarted with an empty database, because its data was on the emptyDir of the \
+             previous pod";
         plan.events.push(Event::warning(event::RESTARTED_EMPTY, message));
     }
 }
@@ -69,7 +69,10 @@ pub(super) fn start_empty(
     let pods = seen.pods.iter().chain(&seen.etcd_pods).filter(|pod| !pod.deleting);
     plan.effects.extend(pods.map(|pod| disrupt::delete_pod(permit, seen, pod)));
     plan.disruptive = true;
-    plan.events.push(Event::warning(event::STARTED_EMPTY, "the cluster starts without its former data"));
+    plan.events.push(Event::warning(
+        event::STARTED_EMPTY,
+        "the cluster starts with an empty database, without its former data",
+    ));
 }
 
 fn annotate(seen: &Observed, pod: &str) -> Effect<Action> {

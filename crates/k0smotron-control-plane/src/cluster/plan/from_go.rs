@@ -46,7 +46,9 @@ pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
             let events = vec![Event::normal(event::TAKEN_OVER, message)];
             Plan { step: "TakeOver", effects, events, ..plan }
         }
-        Err(why) => report(&format!("the cluster is left as the Go implementation has made it: {why}")),
+        Err(why) => report(&format!(
+            "the cluster is not taken over from the Go implementation, and is left unchanged: {why}"
+        )),
     };
     // The deletion of a StatefulSet without an owner triggers nothing.
     plan.next = Next::In(Duration::from_mins(1));
@@ -66,15 +68,19 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
             let root =
                 root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
             return Err(format!(
-                "the control plane of ConfigMap {name} in the hosting cluster may be that of another Cluster, such as the \
-                 original of a restored one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
+                "the control plane of ConfigMap {name} in the hosting cluster may belong to another \
+                 Cluster, such as the original of a restored one; check the hosting cluster's kubeconfig. \
+                 If the control plane belongs to this Cluster, take it over with the annotation \
+                 {TAKE_OVER}: {}",
                 root.labels.get(CLUSTER_UID).unwrap_or(&root.uid)
             ));
         }
         (Extent::Deletion | Extent::FormerCluster | Extent::TakeOver | Extent::Whole, _) => {}
     }
     if let Some(object) = seen.former.first().or(seen.foreign.first().map(|it| &it.object)) {
-        return Err(format!("{object} has a name that it needs, but another owner; delete or rename that"));
+        return Err(format!(
+            "{object} has a name that this cluster needs, but another owner; delete or rename that object"
+        ));
     }
     if let errors @ [_, ..] = &validation::errors(seen)[..] {
         return Err(ValidationError::join(errors));
@@ -91,7 +97,11 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
 fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
     let Situation { seen, wanted, certificates, .. } = situation;
     let discovered = situation.discovered().ok_or_else(|| {
-        format!("Service {} is missing or has no address; let Go finish the cluster", wanted.service_name())
+        format!(
+            "Service {} is missing or has no address; run the Go implementation until it has finished \
+             creating the cluster",
+            wanted.service_name()
+        )
     })?;
     let mut service = service::service(wanted);
     customise::declared(wanted, &mut service).map_err(|error| error.to_string())?;

@@ -97,7 +97,8 @@ fn deletion(seen: &Observed) -> Option<ClusterPlan> {
     }
     let mut plan = report(seen, problem.reason(), why);
     let message = format!(
-        "{why}; after 15 minutes, or at once with the annotation {ABANDON}: \"true\", its objects are left there"
+        "{why}; the deletion waits up to 15 minutes, and then leaves the cluster's objects in the hosting \
+         cluster. To skip the wait, set the annotation {ABANDON}: \"true\""
     );
     plan.conditions.push(Condition::new(
         deleting::TYPE,
@@ -111,7 +112,8 @@ fn deletion(seen: &Observed) -> Option<ClusterPlan> {
 
 fn abandon(seen: &Observed, why: &str) -> ClusterPlan {
     let message = format!(
-        "pods, keys and PVCs may remain in the hosting cluster; ConfigMap {} there owns all but the PVCs, which may hold the only copy of the data ({why})",
+        "pods, keys and PVCs may remain in the hosting cluster ({why}); delete ConfigMap {} there to remove \
+         everything but the PVCs, which may hold the only copy of the data",
         name(seen)
     );
     let mut plan = Plan::nothing("Delete", &message);
@@ -124,8 +126,10 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
     let name = name(seen);
     let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
         let message = format!(
-            "the hosting cluster has no ConfigMap {name}, which it had; restore it or the former kubeconfig, or for a new control \
-             plane, delete this Cluster and create it without the annotations {HOSTED_AS} and {SERVED_AS}"
+            "the hosting cluster no longer has ConfigMap {name}, which owns the control plane's objects; \
+             restore the ConfigMap, or the previous kubeconfig if that has changed. For a new, empty \
+             control plane, delete this Cluster and create it without the annotations {HOSTED_AS} and \
+             {SERVED_AS}"
         );
         let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
         return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
@@ -140,17 +144,20 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
     {
         let storage = handover::other_storage(seen)?;
         format!(
-            "the control plane to take over stores its data in {storage}; create this Cluster again with that"
+            "the control plane to take over stores its data in {storage}; create this Cluster again with \
+             the same storage settings"
         )
     } else if *holder == root.uid {
         format!(
-            "ConfigMap {name} in the hosting cluster lacks the label {CLUSTER_UID}, so another management cluster may use \
-             it; check the kubeconfig and the name, or take over its control plane with the annotation {TAKE_OVER}: {holder}"
+            "ConfigMap {name} in the hosting cluster lacks the label {CLUSTER_UID}, so another management \
+             cluster may use it; check the hosting cluster's kubeconfig and this Cluster's name. If both \
+             are right, take over the control plane with the annotation {TAKE_OVER}: {holder}"
         )
     } else {
         format!(
-            "ConfigMap {name} in the hosting cluster is owned by another Cluster; rename this one, or if the other one no \
-             longer exists, take over its control plane with the annotation {TAKE_OVER}: {holder}"
+            "ConfigMap {name} in the hosting cluster is owned by another Cluster; give this Cluster another \
+             name. If the other Cluster no longer exists, take over its control plane with the annotation \
+             {TAKE_OVER}: {holder}"
         )
     };
     Some(report(seen, reconciled::APPLY_FAILED, &message))

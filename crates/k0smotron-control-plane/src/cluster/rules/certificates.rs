@@ -110,7 +110,9 @@ pub fn check(
         all.distrusted = true;
         all.report(
             reasons::INVALID_CERTIFICATE_REF,
-            "a CA is not the one that the running pods trust; restore the former one".to_owned(),
+            "a CA in the cluster's Secrets differs from the CA that the running pods trust; restore the \
+             former one"
+                .to_owned(),
         );
     }
     if wanted.runs_etcd() {
@@ -159,7 +161,10 @@ impl Certificates {
             None if go_template::has_go_pods(seen) => {}
             None => self.report(
                 reasons::CA_LOST,
-                format!("Secret {name} is gone; restore it, or hibernate and wake the cluster for a new one"),
+                format!(
+                    "Secret {name} for NATS is missing; restore it, or hibernate and wake the cluster to \
+                     generate a new one"
+                ),
             ),
             Some(found) => _ = self.is_ours(&seen.origin, found),
         }

@@ -75,8 +75,8 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>) -> Next {
     // Only an API server can show that the keys fit the data.
     if matches!(next, Next::Done(_) | Next::Wait(..)) && !seen.has_served() && seen.spec.restore.is_none() {
         let message = format!(
-            "waiting for the first API server; on the data of a former encrypted cluster, it starts only with that \
-             cluster's latest Secret {}",
+            "waiting for the first API server to start; if the database holds the data of an earlier \
+             encrypted cluster, restore that cluster's latest Secret {}",
             encryption::secret_name(&seen.origin.name)
         );
         return Next::Wait(ADDING_KEY, message, None);

@@ -22,7 +22,9 @@ impl Situation<'_> {
             self.recovery = next;
         }
         if regain::holds_members(self.seen) {
-            self.member_step = MemberStep::Wait("the other volumes stay until the API is back".to_owned());
+            self.member_step = MemberStep::Wait(
+                "the other members' volumes are kept until the API is available again".to_owned(),
+            );
         }
     }
 }

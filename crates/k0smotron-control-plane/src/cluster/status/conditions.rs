@@ -150,8 +150,8 @@ fn available(parts: &[Condition]) -> Condition {
 fn kept_asleep(situation: &Situation<'_>) -> Option<Condition> {
     let Mode::Stopping(Cause::StaleTemplate(what)) = situation.mode else { return None };
     let message = format!(
-        "the cluster stays hibernated, because its pods could only start with the former {what}; the other conditions tell \
-         what holds back the new one"
+        "the cluster remains hibernated, because its pods could only start with the former {what}; see the \
+         other conditions for what blocks the new one"
     );
     Some(Condition::new(functional::TYPE, false, functional::HIBERNATED, message))
 }
@@ -206,8 +206,8 @@ fn exposed(situation: &Situation<'_>) -> Condition {
             }
             if let Some(node) = situation.published().and_then(|it| published::dead_node(seen, it)) {
                 let message = format!(
-                    "the address of the API is that of node {node}, which is down; bring it back, or join the workers again \
-                     when the address has moved"
+                    "the API address is that of node {node}, which is down; start the node again, or rejoin \
+                     the workers once the address has moved to another node"
                 );
                 return Condition::new(exposed::TYPE, false, exposed::NODE_NOT_READY, message);
             }
@@ -312,8 +312,8 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(health::Halt::Regression(message)) = situation.halt() {
-        let message =
-            message + "; do that soon, because an old pod that is evicted returns with the new template";
+        let message = message
+            + ". Do that soon, because an old pod that is evicted is recreated with the failing template";
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(Restart::OutsideWindow(opening)) =
@@ -381,8 +381,8 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     let replicas = seen.spec.effective_replicas();
     if replicas > 1 && database_in_pod::forbids_second_pod(seen) {
         let message = format!(
-            "spec.replicas: {replicas}: the data source names no server, so each new pod would serve an empty \
-             database; set it back to 1"
+            "spec.replicas: {replicas}: the data source is not an external database server, so each new pod \
+             would serve an empty database; set it back to 1"
         );
         return failed(reconciled::INVALID_SPEC, message);
     }

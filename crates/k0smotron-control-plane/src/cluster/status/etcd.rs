@@ -77,8 +77,8 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     }
     if healthy < quorum(all) {
         let message = format!(
-            "{healthy} of {all} members are Ready, {} are needed{}; nothing is changed until they are back or a backup is \
-             restored{}",
+            "{healthy} of {all} members are Ready, {} are needed for a quorum{}; nothing is changed until \
+             enough members are Ready again or a backup is restored{}",
             quorum(all),
             in_brackets(pod_problem(&seen.etcd_pods)),
             recover_command(situation, membership, record)
@@ -114,7 +114,8 @@ fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &
         return String::new();
     }
     format!(
-        "; if their volumes are lost, restart from a surviving member: kubectl k0smotron recover {} -n {}",
+        ". If the volumes of the failed members are lost, restart from a surviving member: kubectl \
+         k0smotron recover {} -n {}",
         origin.name, origin.namespace
     )
 }

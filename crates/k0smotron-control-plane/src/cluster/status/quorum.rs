@@ -36,13 +36,13 @@ fn progress(Situation { seen, recovery: next, membership, .. }: &Situation<'_>) 
             return None;
         }
         Stage::Starting if seen.ready() > 0 => {
-            "the API is back, and the other volumes are being deleted".to_owned()
+            "the API is available again, and the other members' volumes are being deleted".to_owned()
         }
         Stage::Starting => {
             let own = seen.etcd_pods.iter().find(|pod| pod.name == *survivor).map(std::slice::from_ref);
             let problem = own.and_then(pod_problem).or_else(|| pod_problem(&seen.pods));
             let problem = problem.map(|it| format!(" ({it})")).unwrap_or_default();
-            format!("waiting for the API{problem}; the other volumes stay until then")
+            format!("waiting for the API{problem}; the other members' volumes are kept until it is available")
         }
     };
     Some(format!("etcd restarts from {survivor}: {state}"))

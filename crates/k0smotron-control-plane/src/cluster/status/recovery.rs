@@ -137,7 +137,8 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         )
     } else {
         let risk = if request::is_for_new_cluster(seen) {
-            "belongs to a cluster that still exists, whose CAs and cloud resources a copy would share"
+            "belongs to a cluster that still exists, and a restored copy would share that cluster's CAs and \
+             cloud resources"
         } else {
             "would replace all data of this cluster"
         };

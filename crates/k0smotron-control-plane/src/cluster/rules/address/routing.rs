@@ -60,8 +60,8 @@ pub fn why_not_move(seen: &Observed) -> Option<String> {
     let address = format!("{}:{}", routing.api_host, routing.port);
     Some(match doubt(seen) {
         Some(doubt) => format!(
-            "the new address is {address}; {doubt}; check its DNS record, or set the annotation {SKIP_CHECK}: \"true\" if only \
-             the manager cannot reach it"
+            "the new address is {address}, but {doubt}; check its DNS record. If only the manager cannot \
+             reach the address, set the annotation {SKIP_CHECK}: \"true\""
         ),
         None if seen.ready() == 0 => format!("{address} is tried as soon as a pod is Ready"),
         None => format!("{address} is being tried"),

@@ -64,7 +64,8 @@ pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) ->
     let absent: Vec<_> = inventory::needed(wanted).filter(is_absent).collect();
     if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
         return Some(format!(
-            "this cluster has run before; restore Secret {name}, or if it is meant to be a new one, give it another name"
+            "this cluster has run before, but one of its CAs is missing; restore Secret {name} from a \
+             backup. If you meant to create a new cluster, give it another name"
         ));
     }
     quiet_at(seen)?;

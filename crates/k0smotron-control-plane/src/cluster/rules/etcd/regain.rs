@@ -91,14 +91,15 @@ pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -
         (None, None, _) => wait(format!("pod {name} works on its database"), 2),
         (None, Some(cause), Stage::Checking) => wait(
             format!(
-                "pod {name} fails: {cause}; no data has changed; remove that cause, or if it is in the spec, first cancel by \
-                 removing the annotation {RECOVER_ETCD}"
+                "recovery pod {name} fails: {cause}; no data has changed. Fix that error. If the fix is a \
+                 change to the spec, first cancel the recovery by removing the annotation {RECOVER_ETCD}"
             ),
             10,
         ),
         (None, Some(cause), _) => wait(
             format!(
-                "pod {name} fails: {cause}; changes of the spec do not reach it; remove that cause, and delete the pod"
+                "recovery pod {name} fails: {cause}; fix that error, and delete the pod to retry. Changes \
+                 to the spec do not affect this pod"
             ),
             10,
         ),

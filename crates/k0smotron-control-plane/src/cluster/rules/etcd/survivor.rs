@@ -46,13 +46,17 @@ pub fn offer(seen: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Op
             "{answering} members run, which is enough for a quorum; check the network between their pods"
         ))
     } else if etcd.is_kept {
-        Err("the pods of etcd are still those of the Go implementation; restore a Snapshot".to_owned())
+        Err("the etcd pods still have the template of the Go implementation, which this recovery does not \
+             support; restore a Snapshot"
+            .to_owned())
     } else if let Some(blocker) = blocker {
         Err(explain(seen, blocker))
     } else {
         // Of equal members the first, because fewer pods start beside it.
         usable.iter().rev().max_by_key(|it| it.revision).ok_or_else(|| {
-            "no member with data answers, so there is nothing to recover from; bring one back, or restore a Snapshot".to_owned()
+            "no member with data answers, so there is nothing to recover from; get a member running again, \
+             or restore a Snapshot"
+                .to_owned()
         })
     };
     let confirmation = survivor.as_ref().ok().map(|it| {
@@ -92,13 +96,20 @@ pub fn dead_node(seen: &Observed) -> Option<&str> {
 fn explain(seen: &Observed, blocker: Blocker) -> String {
     match (blocker, dead_node(seen)) {
         (Blocker::PodOnDeadNode, Some(node)) => {
-            format!("pods may still run on node {node}, which is down; bring it back, or power it off and delete the Node")
+            format!(
+                "pods may still run on node {node}, which is down; start the node again, or power it off \
+                 and delete the Node"
+            )
         }
         (Blocker::AnyPvcDeleted, _) => {
-            "deleted PVCs would end with their pods, which a recovery stops; do what the condition Resilient says".to_owned()
+            "a recovery stops all pods, and the deleted PVCs would end with their pods and lose their data; \
+             follow the message of the condition Resilient"
+                .to_owned()
         }
         (Blocker::CertificatesUnusable, _) => {
-            "no pod could start again; do what the condition CertificatesAvailable says".to_owned()
+            "the certificates are unusable, so no pod could start again; follow the message of the \
+             condition CertificatesAvailable"
+                .to_owned()
         }
         _ => "a hibernation or a restore is stopping the cluster; end that first".to_owned(),
     }

@@ -109,14 +109,18 @@ pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) ->
         )
     };
     if let Conversion::NeedsConsent(harm) = conversion {
-        return Some(format!("a change needs new pods, but {harm}; to go on all the same: {}", remedy("")));
+        return Some(format!(
+            "a change needs new pods, but {harm}; to accept that and restart the pods, run: {}",
+            remedy("")
+        ));
     }
     let message = |set: &Seen<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
         fields.extend(growing(seen, wanted, set).iter().map(|size| size.field));
         let harm = harm.map(|harm| format!(", although {harm}")).unwrap_or_default();
         (!fields.is_empty()).then(|| {
             format!(
-                "the Go implementation had not applied {} to StatefulSet {}; to restart its pods with that{harm}: {}",
+                "the Go implementation had not applied {} to StatefulSet {}; to apply the change and \
+                 restart the pods{harm}, run: {}",
                 fields.join(", "),
                 set.name,
                 remedy(prefix)

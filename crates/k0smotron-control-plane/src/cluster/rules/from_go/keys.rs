@@ -96,13 +96,14 @@ pub fn warnings(seen: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, String)
     let all = [
         (
             record.proxy_until,
-            "the certificate of the proxy on workers expires",
-            "set the annotation k0smotron.io/restart-at, after which the manager renews it",
+            "the certificate of the API proxy on the workers expires",
+            "set the annotation k0smotron.io/restart-at to a new value, so that the manager restarts the \
+             pods and renews the certificate",
         ),
         (
             started.and_then(|at| at.checked_add(SignedDuration::from_hours(365 * 24)).ok()),
             "the certificates of k0s expire",
-            "restart its container, but not the pod, which has the data",
+            "restart the container to renew them, but do not delete the pod, which holds the data",
         ),
     ];
     let warning = |(end, what, remedy): (Option<Timestamp>, &str, &str)| {

@@ -77,22 +77,34 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
     let Some((pod, moves)) = stranded.min_by_key(|(_, moves)| *moves) else {
         let (claim, node) = seen.placement.stranded_claims.first_key_value()?;
         let message = format!(
-            "PVC {claim} is tied to node {node}, which can no longer run its pod; the member is replaced if the others have \
-             a quorum; otherwise bring the node back, or restore a Snapshot"
+            "PVC {claim} is tied to node {node}, which can no longer run its pod; the member is replaced \
+             automatically if the other members have a quorum. Otherwise repair the node, or restore a \
+             Snapshot"
         );
         return Some((VOLUME_STRANDED, message));
     };
     let (pod, node) = (&pod.name, pod.fact.node.as_ref()?);
     let (reason, next) = if most_are_down(seen) {
-        (MOST_NODES_DOWN, "nor are most other nodes, so no pod is moved".to_owned())
+        (
+            MOST_NODES_DOWN,
+            "most other nodes are not Ready either, so no pod is moved. Check the nodes and their network"
+                .to_owned(),
+        )
     } else if moves {
-        (NODE_DOWN, "the pod has no data, and moves to another node".to_owned())
+        (NODE_DOWN, "the pod holds no data, and is moved to another node automatically".to_owned())
     } else if matches!(seen.storage().location(), Location::Pod | Location::Node) {
-        (NODE_DOWN, "the only copy of the database is on that node, so bring it back; deleting the Node or the pod loses it".to_owned())
+        (
+            NODE_DOWN,
+            "the only copy of the database is on that node, so bring it back online. Deleting the Node or \
+             the pod loses the data"
+                .to_owned(),
+        )
     } else {
         let remedy = format!(
-            "the pod has data, so it is not forced; bring the node back; if its volume can move or other members have the data, \
-             power the node off and then delete the Node or run: kubectl taint node {node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+            "the pod holds data and may still be running, so it is not force-deleted. Bring the node back \
+             online. If you cannot, and the volume can move or other members have the data, power the node \
+             off and then delete the Node or run: kubectl taint node {node} \
+             node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
         );
         (NODE_DOWN, remedy)
     };

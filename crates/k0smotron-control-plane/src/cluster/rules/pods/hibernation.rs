@@ -15,9 +15,10 @@ use crate::cluster::rules::storage::deleted;
 /// Why the cluster stays awake although its spec asks for hibernation.
 pub fn refusal(seen: &Observed) -> Option<&'static str> {
     let explain = |blocker| match blocker {
-        Blocker::DataSourceMissing if seen.source.missing().is_some() && !is_stopped(seen) => {
-            Some("waits until it is known where the data is")
-        }
+        Blocker::DataSourceMissing if seen.source.missing().is_some() && !is_stopped(seen) => Some(
+            "cannot take effect while the data source is missing, because the manager cannot tell where the \
+             data is",
+        ),
         Blocker::DataEndsWithPods => data_loss(seen),
         Blocker::PvcsDeleted(_) if deleted::needed(seen).is_some() => {
             Some("would delete the data, because the database's PVCs have been deleted")

@@ -76,14 +76,14 @@ impl Missing<'_> {
             return self.without_claim(seen);
         };
         let remedy = self.security_remedy(seen, why).or_else(|| self.remedy(seen, why));
-        let remedy = remedy.unwrap_or_else(|| "remove that cause".to_owned());
+        let remedy = remedy.unwrap_or_else(|| "fix the cause of this refusal".to_owned());
         Some(format!("pod {} is refused: {}; {remedy}", self.name, reconcile::redact(why, &[])))
     }
 
     /// The refusal of this pod as the successor of one that still runs, if it would outlast that one.
     pub fn lasting_refusal(&self, seen: &Observed, why: &str) -> Option<RefusedSuccessor> {
         let message = format!(
-            "pod {} is not restarted, because its successor would be refused: {}; {}",
+            "pod {} is not restarted, because its replacement would be refused: {}; {}",
             self.name,
             reconcile::redact(why, &[]),
             self.remedy(seen, of_pod(Some(why))?)?

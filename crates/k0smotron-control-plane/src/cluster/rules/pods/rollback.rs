@@ -153,7 +153,8 @@ pub fn remedy(seen: &Observed) -> &'static str {
             .is_some_and(|good| switch::bars_return(seen, &set.fact.template(), &good.body))
     };
     if seen.ready() == 0 && seen.sets().any(is_barred) {
-        "; correct the spec, or let the namespace allow the Pod Security level baseline so that the former pods come back"
+        "; correct the spec, or let the namespace allow the Pod Security level baseline so that the \
+         previous pods can start again"
     } else if has_way_back || seen.ready() > 0 || seen.status.version.is_none() {
         ""
     } else {
@@ -165,8 +166,12 @@ pub fn remedy(seen: &Observed) -> &'static str {
 pub fn problem(seen: &Observed) -> Option<String> {
     Set::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(seen)?, FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
-            "{cause}; the last good pod template is back; correct the spec; a retry, or a change of the address, the CAs or the \
-             data source, also needs a new value of the annotation k0smotron.io/restart-at, which for etcd begins with etcd/"
+            "{cause}; rolled back to the last working pod template, so correct the spec. To retry it \
+             unchanged, or if your correction changes the address, the CAs or the data source, run: kubectl \
+             annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={}$(date +%s)",
+            seen.origin.namespace,
+            seen.origin.name,
+            if which == Set::Etcd { "etcd/" } else { "" }
         )),
         None => failure::of(seen, which, &read::<LastGood>(which.of(seen)?, LAST_GOOD)?.body),
     })

@@ -22,7 +22,7 @@ pub const RESTART_AT_LATEST: SignedDuration = SignedDuration::from_hours(350 * 2
 /// Outside the window, a pod counts as broken only after this time, because many a fault ends sooner by itself.
 const BROKEN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
-const REMOUNT: &str = "it can use its larger volume only when that is mounted again";
+const REMOUNT: &str = "its volume has grown, and must be mounted again before the space can be used";
 
 /// A pod restarts so long before a certificate expires of which it has a copy; it is urgent after half of that.
 const BEFORE_END_OF_COPY: SignedDuration = SignedDuration::from_hours(30 * 24);

@@ -34,8 +34,8 @@ pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
         }
     }
     if seen.control_plane.as_ref().is_some_and(|set| switches(seen, set)) && data_ends_with_pod(seen) {
-        let remedy = "cannot change, because the database is on an emptyDir and would end with the pod; set it back, or \
-                      create a new cluster";
+        let remedy = "cannot change, because the database is on an emptyDir and would be lost when the pod is \
+             replaced; set it back, or create a new cluster";
         errors.push(ValidationError::new(FIELD, "", remedy));
     }
     errors
@@ -119,12 +119,14 @@ pub fn remedy(seen: &Observed, is_restricted: bool, refusal: &str) -> Option<&'s
     }
     Some(match (is_restricted, seen.spec.is_restricted()) {
         (true, _) if by_openshift => {
-            "let the manager get the namespace to learn its IDs, and check spec.podTemplate and spec.patches"
+            "allow the manager to get the Namespace, whose annotations give the permitted user IDs, and \
+             check spec.podTemplate and spec.patches"
         }
-        (true, _) => "remove that from spec.podTemplate or spec.patches",
+        (true, _) => "remove the refused setting from spec.podTemplate or spec.patches",
         (false, true) => {
-            "the switch to spec.podSecurity: Restricted has not happened; correct the spec, retry with a new value of the \
-             annotation k0smotron.io/restart-at, or allow the level baseline"
+            "the switch to spec.podSecurity: Restricted has not happened; correct the spec, or retry with a \
+             new value of the annotation k0smotron.io/restart-at. To run the previous pods instead, allow \
+             the Pod Security level baseline in the namespace"
         }
         (false, false) if by_openshift || refusal.contains("PodSecurity \"restricted") => {
             "set spec.podSecurity to Restricted, or allow the level baseline in the namespace"

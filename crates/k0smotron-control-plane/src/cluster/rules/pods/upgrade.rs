@@ -22,8 +22,8 @@ const NODES_TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
 /// Annotation of the StatefulSet of etcd: its former image, until one of a newer minor version has started.
 const UNTRIED_FROM: &str = "k0smotron.io/etcd-upgrade-from";
 
-const WAKING: &str = "the cluster wakes up with its former version first, so that the versions of its nodes are known; \
-    if it needs another change to start, set spec.version back until it runs";
+const WAKING: &str = "the cluster wakes up with its former version first, so that the versions of its nodes are known; if \
+     the cluster cannot start without another change to the spec, set spec.version back until it runs";
 
 /// The values of `status.upgradeBlockedBy`. The first two outlast their evidence.
 const BY_OLD_KUBELETS: &str = "OldKubelets";
@@ -143,7 +143,8 @@ pub fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
     let from = template.and_then(minor).filter(|from| *from < to && seen.has_served() && !all_ready)?;
     Some(message(
         from,
-        "all members must be Ready first; if they need another change for that, set the image back",
+        "all members must be Ready first; if they cannot become Ready without another change to the spec, \
+         set the image back",
     ))
 }
 

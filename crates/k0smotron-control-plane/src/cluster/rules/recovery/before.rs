@@ -55,8 +55,8 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
     if seen.control_plane.as_ref().is_some_and(|live| live.annotation(ENDPOINT) == address) {
         let postponed = |reason, until: &str, again| {
             let message = format!(
-                "{occasion} begins after a Snapshot, when {until}; for other changes of the pods until then, set \
-                 spec.version back"
+                "{occasion} begins after a Snapshot, when {until}; other changes to the pods wait too. To \
+                 apply those sooner, set spec.version back"
             );
             let wait = Wait { has_failed: false, message, request: None, again };
             Some(HeldUpgrade { sets: sets.clone(), reason, wait })
@@ -73,7 +73,10 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
         }
     }
     if let Some(wait) = wait.as_mut().filter(|_| seen.control_plane.is_none()) {
-        wait.message.push_str("; the StatefulSet is missing, so to serve meanwhile, set spec.version back");
+        wait.message.push_str(
+            "; the control plane's StatefulSet is missing, so the API is down. To start it without the \
+             upgrade, set spec.version back",
+        );
     }
     let wait = wait?;
     let reason = wait.reason(up_to_date::TAKING_SNAPSHOT, up_to_date::SNAPSHOT_FAILED);

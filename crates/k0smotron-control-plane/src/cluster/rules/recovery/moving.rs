@@ -32,7 +32,8 @@ pub fn blocker(seen: &Observed, record: &DataRecord) -> Option<(Reason, String)>
         }
         _ if validation::wanted(seen).is_ok_and(|wanted| rollback::hides_a_mistake(seen, &wanted)) => (
             reasons::NOT_PREPARED,
-            "the pods cannot start with this spec, and their last good template does not move; correct the spec",
+            "the pods cannot start with this spec, and their last working pod template does not move; \
+             correct the spec",
         ),
         DataPhase::Stopped if is_saved && is_down => return None,
         DataPhase::Stopped if is_saved => (reasons::TAKING_FINAL_SNAPSHOT, "the last pods are ending"),

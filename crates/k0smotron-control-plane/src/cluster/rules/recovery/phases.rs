@@ -258,8 +258,9 @@ impl Rules<'_> {
         let deleted = deleted::needed(self.seen)?;
         let place = if self.seen.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message = format!(
-            "{why}; the present data is on deleted PVCs, and ends with their pods; remove the annotation {REINITIALIZE} to \
-             keep it, or give it up{place}: {}",
+            "{why}; the current data is on deleted PVCs, and is lost when their pods stop. To keep the \
+             data, remove the annotation {REINITIALIZE} from the control plane. To discard it, run{place}: \
+             {}",
             deleted.command()
         );
         let pods = deleted
@@ -306,7 +307,7 @@ impl Rules<'_> {
 pub fn unless_gone(now: Timestamp, set: Option<&Seen<SetFact>>, pods: &[Seen<PodFact>]) -> Option<Recovery> {
     let message = if let Some(pod) = pods.first() {
         let node = pod.fact.ending.as_ref().filter(|(_, by)| *by <= now).map(|(node, _)| {
-            format!("; if node {node} is unreachable, bring it back, or power it off and delete the Node")
+            format!("; if node {node} is unreachable, start it again, or power it off and delete the Node")
         });
         format!("waiting for pod {} to end{}", pod.name, node.unwrap_or_default())
     } else {

@@ -112,7 +112,9 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored) -> Result<(), 
         return Err(why);
     }
     if wanted.runs_etcd() && stored.etcd_prefix.is_none() {
-        return Err("it was taken of controllers on machines; restore it into a K0sControlPlane".to_owned());
+        return Err(
+            "it was taken from a control plane on machines; restore it into a K0sControlPlane".to_owned()
+        );
     }
     let keys = seen.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
     let (generation, sealed) = (rotation::generation(seen), seen.recovery.keyring.as_ref());

@@ -94,8 +94,10 @@ impl Rules<'_> {
         }
         if let Some(claim) = old.iter().filter(|claim| is_released(claim)).min_by_key(|claim| claim.deleting)
         {
-            let waiting =
-                Recovery::report(reasons::DELETING_VOLUMES, format!("waiting for PVC {} to go", claim.name));
+            let waiting = Recovery::report(
+                reasons::DELETING_VOLUMES,
+                format!("waiting for PVC {} to be deleted", claim.name),
+            );
             return if claim.deleting { waiting } else { waiting.with(DataStep::DeleteClaims) };
         }
         if let Some(waiting) = self.unless_deleted_by_user(&old) {
@@ -127,10 +129,11 @@ impl Rules<'_> {
     fn unless_deleted_by_user(self, claims: &[&Seen<ClaimFact>]) -> Option<Recovery> {
         claims.first()?;
         let why = if copies::are_in_bucket(self.seen) {
-            "PVCs from an earlier time are in the way, and cannot be reused;".to_owned()
+            "PVCs from before this restore still exist, and cannot be reused; to continue,".to_owned()
         } else {
             format!(
-                "there is no final Snapshot of the present data in these PVCs; remove the annotation {REINITIALIZE} to keep it, or"
+                "there is no final Snapshot of the present data in these PVCs; to keep the data, remove the \
+                 annotation {REINITIALIZE} from the control plane. To discard it,"
             )
         };
         let names: Vec<_> = claims.iter().map(|claim| &*claim.name).collect();

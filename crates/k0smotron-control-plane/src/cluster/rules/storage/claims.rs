@@ -84,7 +84,10 @@ pub fn is_stranger(seen: &Observed, set: &Seen<SetFact>, claim: &Seen<ClaimFact>
 pub fn stranger_in_the_way(seen: &Observed, pod: &str) -> Option<String> {
     let claim @ Seen { name, .. } = seen.etcd_claim(pod)?;
     is_stranger(seen, seen.etcd.as_ref()?, claim).then(|| {
-        format!("{pod} cannot join, because PVC {name} has data that is not this cluster's; save what you need and delete it")
+        format!(
+            "{pod} cannot join etcd, because PVC {name} holds data that does not belong to this cluster; \
+             save what you need, and delete the PVC"
+        )
     })
 }
 

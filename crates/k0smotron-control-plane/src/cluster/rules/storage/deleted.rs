@@ -72,22 +72,26 @@ impl Deleted<'_> {
             let is_down =
                 |pod: &&Seen<PodFact>| pod.fact.ready_since.is_none() && !ends_with(self.seen, &pod.name);
             let down = self.seen.etcd_pods.iter().find(is_down);
-            let next = down
-                .map_or_else(|| self.command(), |pod| format!("delete no pod until {} is Ready", pod.name));
+            let next = down.map_or_else(
+                || self.command(),
+                |pod| format!("do not delete any pod until {} is Ready", pod.name),
+            );
             return format!(
-                "PVCs {names} have been deleted; replace their members while the others are healthy: {next}"
+                "PVCs {names} have been deleted, and their data is lost when their pods stop; replace their \
+                 etcd members while the other members are healthy: {next}"
             );
         }
         // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
         let can_save = self.seen.storage().runs_etcd() && self.seen.spec.backup.is_some();
         let next = if self.seen.etcd_pods.len() > 2 {
-            "delete one of their pods at a time, each when EtcdHealthy is True"
+            "delete their pods one at a time, waiting each time until EtcdHealthy is True"
         } else {
             "delete their pods, and bind new PVCs to these volumes"
         };
         format!(
-            "PVCs {names} have been deleted; before any pod restarts, set persistentVolumeReclaimPolicy to Retain on their \
-             PersistentVolumes{}; then {next}",
+            "PVCs {names} have been deleted, and the database is lost when their pods stop; before any pod \
+             restarts, set persistentVolumeReclaimPolicy to Retain on their PersistentVolumes{}. Then \
+             {next}",
             if can_save { ", and take a Snapshot" } else { "" }
         )
     }

@@ -146,7 +146,8 @@ impl<'a> Growth<'a> {
         let size = &self.size.wanted;
         let Some(claim) = self.slowest() else {
             return format!(
-                "StatefulSet {} is replaced when nothing else changes in it, so that new PVCs have {size}; its pods stay",
+                "StatefulSet {} is replaced once its other changes are complete, so that new PVCs have \
+                 {size}; its pods keep running",
                 self.set().name
             );
         };

@@ -98,20 +98,22 @@ impl Loss {
         let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
             Self::Claims => &format!(
-                "its PVCs, such as {}, are gone or new; restore all of them, with the labels app=k0smotron cluster={name} \
-                 component={component} {CLUSTER_UID}={uid}",
+                "its PVCs, such as {}, no longer exist or were recreated; restore all of them (with the \
+                 labels app=k0smotron cluster={name} component={component} {CLUSTER_UID}={uid})",
                 claims::first_with_data(wanted)
             ),
             Self::Database => {
-                "its volume has no database; restore the files, or for a hostPath bring the pod back to its node"
+                "its volume has no database; restore the files or, with a hostPath, move the pod back to \
+                 the node that has them"
             }
             Self::Members => {
-                "no member of etcd starts since its restore; if their logs are empty, so are their volumes; restore the files"
+                "no etcd member has started since the cluster was restored; if their logs are empty, their \
+                 volumes are empty too, so restore the files"
             }
         };
         format!(
-            "the cluster has served, but {cause}; or give up its data: kubectl annotate clusters.k0smotron.io -n {namespace} \
-             {name} --overwrite {START_EMPTY}={}",
+            "the cluster's data is missing: {cause}. To discard the data and start empty instead, run: \
+             kubectl annotate clusters.k0smotron.io -n {namespace} {name} --overwrite {START_EMPTY}={}",
             token(&wanted.origin)
         )
     }

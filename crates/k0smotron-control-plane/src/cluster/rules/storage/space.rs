@@ -172,11 +172,12 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
     if usage.is_full && !usage.is_near_its_limit() {
         return Some((
             FULL,
-            "etcd has room again, and refuses writes until the manager has ended its alarm".into(),
+            "etcd has free space again, but refuses writes until the manager has cleared its NOSPACE alarm"
+                .into(),
         ));
     }
     let also = if !seen.storage().runs_etcd() {
-        "; in sqlite, deleting an object takes more space at first"
+        ". Deleting objects does not help at once, because in sqlite a deletion takes more space at first"
     } else if !is_fitted(seen) && seen.spec.defragmentation().is_none() {
         ", or delete objects and enable spec.storage.etcd.defragJob"
     } else {
@@ -200,12 +201,12 @@ fn remedy(seen: &Observed, usage: Usage) -> String {
             "--quota-backend-bytes in spec.storage.etcd.args, up to a third of the volume"
         }
         Some(_) if !seen.refused_expansions.is_empty() => {
-            return "its volumes cannot grow; remove the cause in the condition Reconciled".to_owned();
+            return "its volumes cannot grow, so fix the error in the condition Reconciled".to_owned();
         }
         Some(_)
             if self_growth::can_go_on(seen) || seen.status.volume_resize.is_some() || awaits_restart() =>
         {
-            return "it is getting more space; if that does not end, see the condition ControlPlaneUpToDate"
+            return "it is getting more space, so wait (the condition ControlPlaneUpToDate shows the progress)"
                 .to_owned();
         }
         Some((field, _)) => field,

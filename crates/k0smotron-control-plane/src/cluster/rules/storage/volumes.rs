@@ -201,7 +201,7 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
         (None, DataVolume::Claim(_)) => Some(ValidationError::new(
             type_,
             "pvc",
-            "a control plane that exists cannot get PVCs; set it back, or create a new cluster",
+            "an existing control plane cannot switch to PVCs; set it back, or create a new cluster",
         )),
         (Some(_), DataVolume::EmptyDir | DataVolume::HostPath(_)) => Some(ValidationError::new(
             type_,

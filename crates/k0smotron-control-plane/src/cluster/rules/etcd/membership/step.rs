@@ -161,7 +161,8 @@ impl Membership {
             theirs.filter(|claim| !claim.deleting).map(|claim| format!("etcd-data-{}", claim.pod)).collect();
         (!left.is_empty()).then(|| {
             MemberStep::Unknown(format!(
-                "etcd no longer lists the members with these PVCs, which may have newer data: {}; if you have restored etcd on purpose, back them up, and only then delete them",
+                "etcd no longer lists the members that use these PVCs, which may have newer data: {}; if \
+                 you have restored etcd on purpose, back up the PVCs and then delete them",
                 left.join(", ")
             ))
         })
@@ -363,7 +364,8 @@ impl Membership {
 
 fn quorum_lost(healthy: usize, voters: usize) -> MemberStep {
     MemberStep::QuorumLost(format!(
-        "{healthy} of {voters} members are healthy, {} are needed; nothing is changed until then",
+        "{healthy} of {voters} members are healthy, {} are needed for a quorum; no member is added or \
+         removed until then",
         quorum(voters)
     ))
 }
