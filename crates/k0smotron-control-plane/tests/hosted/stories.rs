@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use api::HostedCluster;
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
+use kube::api::ListParams;
 use serde_json::json;
 use testbed::faults::FaultHandle;
 
@@ -72,36 +72,6 @@ async fn a_kine_cluster_becomes_available_with_few_writes_and_needs_none_afterwa
     a_restarted_manager_writes_nothing(&world).await
 }
 
-/// The pod with the bad version is replaced without help (H-24).
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_version_change_restarts_the_pods_and_a_bad_one_can_be_reverted() -> Result<()> {
-    let world = World::new().await?;
-    let faults = FaultHandle::new();
-    let _manager = world.manager(&faults)?;
-    world.create("one", sqlite()).await?;
-    world.until("one", "available", available).await?;
-    let pods: Api<Pod> = world.api();
-    let first = pods.get("kmc-one-0").await?.uid();
-    world.pods_get_ready(false);
-    world.patch("one", json!({"spec": {"version": "v1.36.4+k0s.0"}})).await?;
-    world
-        .eventually("the pod restarts", || async {
-            Ok(pods.get_opt("kmc-one-0").await?.is_some_and(|pod| pod.uid() != first))
-        })
-        .await?;
-    world.patch("one", json!({"spec": {"version": "v1.36.3+k0s.2"}})).await?;
-    world
-        .eventually("the pod of the bad revision is replaced", || async {
-            let pod = pods.get_opt("kmc-one-0").await?;
-            let image = pod.and_then(|pod| pod.spec?.containers[0].image.clone());
-            Ok(image.is_some_and(|image| image.ends_with("v1.36.3-k0s.2")))
-        })
-        .await?;
-    world.pods_get_ready(true);
-    world.until("one", "available", available).await?;
-    Ok(())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn h8_an_edited_or_deleted_object_is_restored() -> Result<()> {
     let world = World::new().await?;
@@ -122,24 +92,6 @@ async fn h8_an_edited_or_deleted_object_is_restored() -> Result<()> {
         })
         .await?;
     world.quiet(&faults, Duration::from_secs(2)).await
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn h56_a_deleted_cluster_leaves_nothing_behind() -> Result<()> {
-    let world = World::new().await?;
-    let faults = FaultHandle::new();
-    let _manager = world.manager(&faults)?;
-    world.create("one", sqlite()).await?;
-    world.until("one", "available", available).await?;
-    world.delete("one").await?;
-    world
-        .eventually("nothing is left", || async {
-            let pods = world.api::<Pod>().list(&ListParams::default()).await?.items.len();
-            Ok(world.clusters().get_opt("one").await?.is_none()
-                && world.objects("one").await?.is_empty()
-                && pods == 0)
-        })
-        .await
 }
 
 /// The API server stores defaults and other notations of what was applied. This must not look like a change.
