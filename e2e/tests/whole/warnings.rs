@@ -64,7 +64,6 @@ const PROVOKING: &[(&str, Names, Names)] = &[
     ("years", &[], ANY),
     ("expiry", &[], ANY),
     ("single-restore", &[], ANY),
-    ("census-single", &[], ANY),
     ("census-machines", &[], ANY),
     ("before-machines", &[], ANY),
     ("no-kubelets", &[], ANY),

@@ -60,7 +60,7 @@ pub use virtual_address::keepalived_binary;
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 33] = [
+pub const LONG: [&str; 32] = [
     KILLED,
     "updates",
     "rollouts",
@@ -76,7 +76,6 @@ pub const LONG: [&str; 33] = [
     "expiry",
     "classes",
     "single-restore",
-    "census-single",
     "census-machines",
     "before-machines",
     "no-kubelets",
@@ -137,8 +136,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "classes" => Box::pin(topology::the_manual_works_with_the_shipped_class(run)),
         "single-restore" => Box::pin(restores::sqlite_is_restored_on_its_host_and_into_a_new_cluster(run)),
         "before-machines" => Box::pin(before::an_upgrade_and_a_deletion_are_undone(run, &shared.bed.k0s)),
-        "census-single" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, false)),
-        "census-machines" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, true)),
+        "census-machines" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run)),
         "no-kubelets" => {
             Box::pin(open_etcd::three_controllers_without_kubelets_return_from_their_bucket(run))
         }

@@ -71,11 +71,11 @@ pub async fn sqlite_is_restored_on_its_host_and_into_a_new_cluster(run: &TestRun
     this.explain_failure(Box::pin(steps)).await
 }
 
-/// A controller with etcd is also replaced. The plugin restores, so it acts on a real controller's status.
-pub async fn a_lived_in_cluster_keeps_every_object(run: &TestRun, has_etcd: bool) -> Result<()> {
-    a_store_keeps_every_object(run, has_etcd, &Store::start(run).await?).await
+pub async fn a_lived_in_cluster_keeps_every_object(run: &TestRun) -> Result<()> {
+    a_store_keeps_every_object(run, true, &Store::start(run).await?).await
 }
 
+/// A controller with etcd is also replaced. The plugin restores, so it acts on a real controller's status.
 pub async fn a_store_keeps_every_object(run: &TestRun, has_etcd: bool, store: &Store) -> Result<()> {
     let pool = pool_for_jobs(run, if has_etcd { 2 } else { 1 }).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {

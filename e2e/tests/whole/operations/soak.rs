@@ -26,6 +26,7 @@ pub const NAME: &str = "soak";
 
 /// Each cluster, and the members of its etcd.
 const CLUSTERS: [(&str, usize); 3] = [("three", 3), ("one", 1), ("sqlite", 0)];
+/// The rounds of each cluster, unless `K0SMOTRON_ROUNDS` sets another number.
 const ROUNDS_EACH: usize = 10;
 /// A round can need six starts of k0s in a row, beside two other clusters.
 const TIMEOUT: Duration = Duration::from_mins(6);
@@ -37,16 +38,16 @@ pub async fn clusters_settle_and_lose_no_write(run: &TestRun) -> Result<()> {
     let only: Vec<_> = only.split_terminator(',').collect();
     let names = CLUSTERS.map(|it| it.0);
     ensure!(only.iter().all(|it| names.contains(it)), "K0SMOTRON_ONLY: {only:?} must be among {names:?}");
-    let seed = seed()?;
+    let (seed, count) = (seed()?, rounds_each()?);
     run.log(&format!("the rounds are random: K0SMOTRON_SEED={seed}"));
     let (next, store) = (&import_next_version(run)?, &Store::start(run).await?);
     let mut dice = Dice::new(seed, 0);
-    let all = CLUSTERS.map(|(name, members)| (name, members, rounds::draw(&mut dice, members, ROUNDS_EACH)));
+    let all = CLUSTERS.map(|(name, members)| (name, members, rounds::draw(&mut dice, members, count)));
     let selected = all.iter().filter(|it| only.is_empty() || only.contains(&it.0));
     let each = selected.map(async |(name, members, rounds)| {
         let steps = async |cluster: &Subject| {
             cluster.create(cluster.with_backups(store, spec(*members)).await?).await?;
-            for (number, round) in (1..=ROUNDS_EACH).zip(rounds) {
+            for (number, round) in (1..=count).zip(rounds) {
                 let steps: Vec<_> =
                     round.iter().map(|(second, it)| format!("{it:?} at {second} s")).collect();
                 let title = format!("round {number}: {}", steps.join(", "));
@@ -58,6 +59,12 @@ pub async fn clusters_settle_and_lose_no_write(run: &TestRun) -> Result<()> {
         Subject::within(run, &format!("{NAME}-{name}"), TIMEOUT, steps).await
     });
     super::all_passed(join_all(each).await).with_context(|| format!("K0SMOTRON_SEED={seed}"))
+}
+
+fn rounds_each() -> Result<usize> {
+    let Ok(text) = std::env::var("K0SMOTRON_ROUNDS") else { return Ok(ROUNDS_EACH) };
+    let count = text.parse::<usize>().ok().filter(|count| *count > 0);
+    count.with_context(|| format!("K0SMOTRON_ROUNDS is {text:?}; set it to a positive number"))
 }
 
 fn spec(members: usize) -> Value {

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use crate::support::{CLUSTER, Kind, POD, TestRun, WITHOUT_NODES, answer, hosted, hosted_ready, kubectl};
 
-pub const LONG: [&str; 14] = [
+pub const LONG: [&str; 13] = [
     "recover",
     "empty-restart",
     "namespace-deletion",
@@ -26,7 +26,6 @@ pub const LONG: [&str; 14] = [
     "snapshots",
     "restores",
     "census-sqlite",
-    "census-previous",
     "before-hosted",
     "census-etcd",
     "census-sql",
@@ -42,7 +41,7 @@ const WORKER: &str = "shop-worker-0";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let mut k0s = shared.bed.k0s.clone();
-    if ["census-previous", "before-hosted"].contains(&name) {
+    if name == "before-hosted" {
         k0s = e2e::machines::previous_minor_version()?;
         e2e::images::import_k0s(&shared.bed.cluster, &k0s)?;
     }
@@ -54,7 +53,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "backups" => Box::pin(backups::snapshots_are_taken_and_expire(run)).await,
         "snapshots" => Box::pin(snapshots::a_worker_outlives_restores_and_moves(run)).await,
         "restores" => Box::pin(snapshots::clusters_without_workers_are_restored(run)).await,
-        "census-sqlite" | "census-previous" => Box::pin(snapshots::census::with_sqlite(run)).await,
+        "census-sqlite" => Box::pin(snapshots::census::with_sqlite(run)).await,
         "recover" => Box::pin(snapshots::survivor::one_command_brings_back_the_cluster(run)).await,
         "before-hosted" => {
             Box::pin(snapshots::before::an_upgrade_and_a_deletion_are_undone(run, &shared.bed.k0s)).await

@@ -15,7 +15,7 @@ use crate::recovery::way_station::WayStation;
 use crate::recovery::{PVC, SHOP, ask, delete_namespace, demo};
 use crate::support::lived_in::{Census, furnish_pods};
 use crate::support::{
-    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, eventually, hosted_ready, kubectl, name,
+    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, hosted_ready, kubectl, name,
 };
 
 pub async fn with_sqlite(run: &TestRun) -> Result<()> {
@@ -67,7 +67,6 @@ async fn with_snapshots(run: &TestRun, mut spec: Value, members: usize) -> Resul
             "hibernation" | "move" => hibernate_and_wake(run, name == "move").await?,
             "new" => from_an_older_snapshot(run, spec.clone(), members).await?,
             "discard" => only_its_own_volumes_are_discarded(run, &store).await?,
-            "undo-upgrade" => a_restore_undoes_an_upgrade(run, members).await?,
             "forgotten-cni" => return policies_outlive_another_provider(run, spec.clone(), members).await,
             "settings" => return mistakes_show_at_once(run, &store).await,
             _ => bail!("there is no such step"),
@@ -75,12 +74,7 @@ async fn with_snapshots(run: &TestRun, mut spec: Value, members: usize) -> Resul
         hosted_ready(run, SHOP, 1, members).await?;
         census.is_the_same(name).await
     };
-    let usual = if run.namespace == "census-previous" {
-        "restore,undo-upgrade"
-    } else {
-        "restore,settings,discard,restart,hibernation,move,new,forgotten-cni"
-    };
-    steps(run, usual, step).await?;
+    steps(run, "restore,settings,discard,restart,hibernation,move,new,forgotten-cni", step).await?;
     delete_namespace(run).await
 }
 
@@ -159,27 +153,6 @@ async fn only_its_own_volumes_are_discarded(run: &TestRun, store: &Store) -> Res
         "an unrelated PVC is deleted"
     );
     run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"backup": store.backup()}})).await
-}
-
-async fn a_restore_undoes_an_upgrade(run: &TestRun, members: usize) -> Result<()> {
-    let set = async |version: &str| {
-        run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"version": version}})).await
-    };
-    let runs = async |version: &str| {
-        let is_it = || async {
-            Ok(ask(run, &["exec", "kmc-shop-0", "--", "k0s", "version"])
-                .await
-                .is_ok_and(|it| it.contains(version)))
-        };
-        eventually(&format!("the pod runs {version}"), is_it).await?;
-        hosted_ready(run, SHOP, 1, members).await
-    };
-    let restore = ["restore", SHOP, "--from", &back_up(run, SHOP).await?, "--yes"];
-    set(e2e::k0s::VERSION).await?;
-    runs(e2e::k0s::VERSION).await?;
-    set(run.version()).await?;
-    shown(run, &PlugIn::of_administrator(run), &restore).await?;
-    runs(run.version()).await
 }
 
 /// It must be the last step, because k0s replaces the pods of Calico.
