@@ -47,7 +47,8 @@ pub const PAUSED: Reason = Reason::new(
     "Paused",
     "The object or its Cluster is paused.",
     "The controller changes nothing until the pause ends, even if the object is deleted.",
-    "To end the pause, remove the annotation that the message names, or set spec.paused of the Cluster to false.",
+    "To resume, set spec.paused of the Cluster to false, or remove the annotation cluster.x-k8s.io/paused \
+     from the object.",
 );
 
 /// Of the condition `Paused`: it is False.
@@ -63,23 +64,26 @@ pub const UNKNOWN_FEATURE: Reason = Reason::new(
     "UnknownFeature",
     "The object or its cluster uses a feature that this version of k0smotron does not know.",
     "The controller changes, repairs and backs up nothing, and a deletion waits.",
-    "Upgrade k0smotron again, or give the feature up with the command in the message.",
+    "Upgrade k0smotron again. To stay on this version, read \"Features that the older manager lacks\" in \
+     docs/upgrade.md, and then run the command in the message.",
 );
 
 /// Of the condition `Paused`: the object has lost a field without an edit.
 pub const FEATURE_PRUNED: Reason = Reason::new(
     "FeaturePruned",
     "A rollback to CRDs that lack a field has removed that field from the spec.",
-    "The controller leaves the object alone until the field is back, and a deletion waits.",
-    "Install the newer CRDs and apply the manifest again, or give the field up with the command in the message.",
+    "The controller leaves the object alone until the field is restored, and a deletion waits.",
+    "Install the newer CRDs and apply the manifest again. To do without the field, read \"Features that the \
+     older manager lacks\" in docs/upgrade.md, and then run the command in the message.",
 );
 
 /// Something that a plan contains has failed.
 pub const APPLY_FAILED: Reason = Reason::new(
     "ApplyFailed",
-    "The controller could not do what it had to do, such as writing an object; the message tells the cause.",
+    "An operation of the controller has failed, such as writing an object. The message quotes the error.",
     "It tries again, first after a second and then less often, up to every five minutes.",
-    "Remove the cause, for example a missing right, an exceeded quota or a webhook that refuses the object.",
+    "Fix the error in the message, for example by granting the manager a missing permission, raising a quota \
+     or correcting an admission webhook.",
 );
 
 /// The object has validation errors, or cannot be read at all.
@@ -87,15 +91,17 @@ pub const INVALID_SPEC: Reason = Reason::new(
     "InvalidSpec",
     "The object has errors, which the message lists.",
     "The controller does nothing new for the object until they are corrected, and leaves what exists as it is.",
-    "Correct the fields that the message names.",
+    "Correct the fields that the message names. `kubectl explain` describes each field.",
 );
 
 /// Of an event: the controller waits for its caches.
 pub const WATCH_MISSING: Reason = Reason::new(
     "WatchMissing",
-    "The controller has not begun, because it cannot watch a kind that it needs.",
-    "It begins without a restart as soon as it can watch that kind, and other controllers work in the meantime.",
-    "Install the missing CRD, or grant the right that the message names; the manifests of this release contain both.",
+    "The controller has not started, because it cannot watch a kind that it needs.",
+    "It starts as soon as it can watch that kind, without a restart of the manager. Other controllers work \
+     in the meantime.",
+    "Install the missing CRD, or grant the manager permission to list and watch that kind. The manifests of \
+     this release contain both.",
 );
 
 /// Of an event: somebody else has changed a generated object.
@@ -103,7 +109,7 @@ pub const RESTORED: Reason = Reason::new(
     "Restored",
     "Somebody has edited or deleted generated objects, and the controller has restored them.",
     "It does the same after the next such change.",
-    "Change the object that they are generated from instead.",
+    "Edit the object that they are generated from, which their metadata.ownerReferences names.",
 );
 
 /// Of an event: a reconcile has failed.
@@ -111,5 +117,6 @@ pub const RECONCILE_FAILED: Reason = Reason::new(
     "ReconcileFailed",
     "The controller could not finish its work on the object; the message tells the cause.",
     "It tries again, first after a second and then less often, up to every five minutes.",
-    "If the failure lasts, remove the cause that the message names.",
+    "If this lasts, fix the error that the event quotes. \"Reading the logs\" in docs/troubleshooting.md \
+     shows how to get the manager's log.",
 );

@@ -55,7 +55,7 @@ async fn a_taken_node_port(run: &TestRun) -> Result<()> {
     // This role has no right on pods.
     let shown = PlugIn::with_role(run, "k0smotron-view")
         .await?
-        .explains("port", "Service occupant", "free this one")
+        .explains("port", "Service occupant", "Choose another port")
         .await?;
     ensure!(shown.contains("Not shown: cannot list pods"), "the missing right is not named");
     can_be_deleted(run, "port", &spec, "ControlPlaneExposed", "NodePortTaken").await?;

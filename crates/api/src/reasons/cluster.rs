@@ -14,7 +14,7 @@ reasons! {
         }
         DELETING "Deleting" {
             meaning: "The cluster is being deleted.",
-            next: "The condition Deleting tells how far the deletion is.",
+            next: "The condition Deleting shows the progress.",
             remedy: "",
         }
     }
@@ -34,19 +34,20 @@ reasons! {
         }
         RESTORING "Restoring" {
             meaning: "The cluster is down while a Snapshot is restored, or while etcd restarts from one member.",
-            next: "The condition Restoring or EtcdHealthy tells how far that is.",
+            next: "The condition Restoring or EtcdHealthy shows the progress.",
             remedy: "",
         }
         NOT_FOUND "NotFound" {
             meaning: "The StatefulSet of the control plane does not exist yet.",
             next: "The controller creates it when the CAs exist and the address of the API is known.",
-            remedy: "If that takes long, look for the cause in the other conditions.",
+            remedy: "If this lasts, read the conditions CertificatesAvailable, ControlPlaneExposed and \
+                     Reconciled with `kubectl describe kmc NAME`.",
         }
         NO_READY_REPLICAS "NoReadyReplicas" {
-            meaning: "No replica is Ready; the message tells the cause, if Kubernetes reports one.",
+            meaning: "No control plane pod is Ready, so the API is down.",
             next: "The controller waits until a replica is Ready.",
-            remedy: "If that takes more than a few minutes, look for the cause with `kubectl describe pod` \
-                     and `kubectl logs`.",
+            remedy: "If this lasts more than a few minutes, look for the cause with `kubectl describe pod \
+                     POD` and `kubectl logs POD -c controller`.",
         }
     }
 
@@ -66,7 +67,8 @@ reasons! {
         NOT_OURS "NotOurs" {
             meaning: "Somebody else has created a Secret with the name that the kubeconfig needs.",
             next: "The controller leaves that Secret alone.",
-            remedy: "Delete that Secret, or create it again with another name.",
+            remedy: "If nothing needs the existing Secret, delete it. Otherwise, copy it to another name \
+                     first.",
         }
     }
 
@@ -96,20 +98,23 @@ reasons! {
         }
         WAITING_FOR_ROUTE "WaitingForRoute" {
             meaning: "The ingress controller or the Gateway does not serve the host names yet.",
-            next: "The controller waits for that.",
-            remedy: "If that takes long, check that the Gateways in spec.gateway.parentRefs exist.",
+            next: "The controller waits until the host names lead to this cluster.",
+            remedy: "If this lasts, check that the DNS records of the host names lead to the ingress \
+                     controller or the Gateway, and that spec.ingress.className or spec.gateway.parentRefs \
+                     names one that exists.",
         }
         ROUTE_NOT_ACCEPTED "RouteNotAccepted" {
             meaning: "The Gateway refuses a TLSRoute of the cluster.",
             next: "The controller waits until a Gateway accepts it.",
-            remedy: "The Gateway needs a TLS listener in mode Passthrough whose hostname and allowedRoutes \
+            remedy: "Give the Gateway a TLS listener in mode Passthrough whose hostname and allowedRoutes \
                      admit the route.",
         }
         TLS_NOT_PASSED_THROUGH "TLSNotPassedThrough" {
-            meaning: "The host name of the API answers with a certificate of somebody else, usually that \
-                      of the ingress controller.",
+            meaning: "The API's host name answers with a certificate that is not this cluster's, usually the \
+                      ingress controller's own.",
             next: "The controller tries again at least once a minute.",
-            remedy: "Make the ingress controller or the Gateway pass TLS through.",
+            remedy: "Enable TLS passthrough in the ingress controller, or set the TLS mode of the Gateway's \
+                     listener to Passthrough. See docs/one-address.md.",
         }
         WAITING_FOR_ADDRESS "WaitingForAddress" {
             meaning: "The Service of the API has no address yet.",
@@ -122,17 +127,21 @@ reasons! {
                       NodePort.",
             next: "The controller waits for a node that is Ready, schedulable, and has an address of the \
                    right IP family.",
-            remedy: "Provide such a node, or set spec.externalAddress.",
+            remedy: "Set spec.externalAddress, or make a node of the management cluster Ready and \
+                     schedulable.",
         }
         NODE_NOT_READY "NodeNotReady" {
-            meaning: "The node whose address is published is not Ready, or gone.",
-            next: "Once it is gone, or after ten minutes, the API moves to another node.",
-            remedy: "Bring the node back, or join the workers again after the move. Set spec.externalAddress to avoid this.",
+            meaning: "The API is published at the address of one node, and that node is not Ready or has \
+                      been deleted.",
+            next: "The API moves to another node's address after ten minutes, or as soon as the Node is \
+                   deleted.",
+            remedy: "Bring the node back. If the address has already changed, join the workers again. To \
+                     prevent this, set spec.externalAddress to a name that leads to all nodes.",
         }
         NODE_PORT_TAKEN "NodePortTaken" {
             meaning: "Another Service uses a node port that the spec asks for.",
             next: "The controller tries again until the port is free.",
-            remedy: "Choose another port in spec.service, or free this one.",
+            remedy: "Choose another port in spec.service, or delete the Service that uses this port.",
         }
     }
 
@@ -153,23 +162,27 @@ reasons! {
             meaning: "The Secret of a CA is missing, although pods have run with that CA.",
             next: "The controller generates no other CA, because nodes and clients would not trust it, and \
                    leaves the pods as they are.",
-            remedy: "Restore the Secret that the message names from a backup.",
+            remedy: "Restore the Secret from a backup. If you have none, see \"Lost or expiring CAs\" in \
+                     docs/certificates.md.",
         }
         SIGNING_KEY_MISSING "SigningKeyMissing" {
             meaning: "The Secret of a CA has no private key, so nothing can be signed with it.",
             next: "The controller leaves the pods as they are until the key exists.",
-            remedy: "Add the private key as tls.key to the Secret that the message names.",
+            remedy: "Add the CA's private key to its Secret, as tls.key.",
         }
         INVALID_CERTIFICATE_REF "InvalidCertificateRef" {
             meaning: "A Secret with a CA or a certificate is missing or incomplete, or the running pods do \
                       not trust its CA.",
             next: "The controller leaves the pods as they are until that is corrected.",
-            remedy: "Correct the Secret that the message names, or restore the former one.",
+            remedy: "Put the certificate into the Secret as tls.crt, and its private key as tls.key. If you \
+                     have replaced a CA, restore the previous one.",
         }
         NOT_OURS "NotOurs" {
-            meaning: "A Secret with the name that a certificate of etcd needs belongs to another cluster.",
+            meaning: "A Secret that this cluster needs for a certificate belongs to another cluster or was \
+                      created by somebody else.",
             next: "The controller leaves that Secret alone, and the pods as they are.",
-            remedy: "Create this cluster with another name.",
+            remedy: "If another cluster owns the Secret, create this cluster under another name. If nothing \
+                     needs the Secret, delete it.",
         }
     }
 
@@ -182,14 +195,17 @@ reasons! {
             remedy: "",
         }
         CONFIG_ROLLED_BACK "ConfigRolledBack" {
-            meaning: "New settings stopped the scheduler or the controller manager, so the former ones are back.",
+            meaning: "New settings stopped the scheduler or the controller manager, so they were rolled back.",
             next: "The controller applies the rest of the configuration, and tries again when these settings change.",
-            remedy: "Correct or remove the setting that the message names.",
+            remedy: "Correct or remove the failing setting in spec.k0sConfig, or in spec.k0sConfigSpec.k0s \
+                     of a K0sControlPlane.",
         }
         CONFIG_IGNORED "ConfigIgnored" {
             meaning: "The workload cluster has stored the configuration, but k0s rejects it.",
-            next: "Running components keep their former settings, and a controller that restarts may not start them.",
-            remedy: "Correct the setting that the message names.",
+            next: "Running components keep their previous settings, and a k0s controller that restarts may \
+                   fail to start them.",
+            remedy: "Correct the rejected setting in spec.k0sConfig, or in spec.k0sConfigSpec.k0s of a \
+                     K0sControlPlane.",
         }
         REJECTED "Rejected" {
             meaning: "The workload cluster refuses the configuration.",
@@ -205,7 +221,8 @@ reasons! {
             meaning: "The configuration has changed and is not applied yet, because the workload cluster \
                       does not answer.",
             next: "The controller tries again, at least every five minutes.",
-            remedy: "If it goes on, remove the cause that the message names.",
+            remedy: "If this lasts, check that the control plane pods are Ready, and that no NetworkPolicy \
+                     or firewall keeps the manager from reaching the API.",
         }
     }
 
@@ -218,24 +235,29 @@ reasons! {
             remedy: "",
         }
         SCHEDULER_UNHEALTHY "SchedulerUnhealthy" {
-            meaning: "The scheduler does not run, so new pods may get no node.",
-            next: "If a change of the k0s configuration caused this, the controller takes it back.",
+            meaning: "The scheduler is not running, so new pods may stay Pending.",
+            next: "If a change of the k0s configuration caused this, the controller rolls it back.",
             remedy: "Correct the scheduler's settings in the k0s configuration or in the flags of k0s.",
         }
         CONTROLLER_MANAGER_UNHEALTHY "ControllerManagerUnhealthy" {
-            meaning: "The controller manager does not run, so Deployments may get no pods and Nodes no pod range.",
-            next: "If a change of the k0s configuration caused this, the controller takes it back.",
+            meaning: "The controller manager is not running, so Deployments may get no pods, and new Nodes \
+                      no pod CIDR.",
+            next: "If a change of the k0s configuration caused this, the controller rolls it back.",
             remedy: "Correct the network ranges, or the controller manager's settings in the k0s configuration or in the flags of k0s.",
         }
         KONNECTIVITY_UNHEALTHY "KonnectivityUnhealthy" {
             meaning: "The API server cannot reach Ready Nodes, so logs, exec and webhooks fail.",
             next: "The controller checks again every minute.",
-            remedy: "Remove the cause that the message names.",
+            remedy: "Check that the workload cluster's konnectivity-agent pods in kube-system are running, \
+                     and that the workers can reach the konnectivity port through your firewalls and load \
+                     balancer.",
         }
         INSPECTION_FAILED "InspectionFailed" {
-            meaning: "No API server reports on its components.",
-            next: "The controller keeps asking, and holds up nothing meanwhile.",
-            remedy: "If it goes on, let the manager reach the API server.",
+            meaning: "The manager cannot check the components, because no API server answers its health \
+                      requests.",
+            next: "The controller keeps trying. No other operation waits for this check.",
+            remedy: "If this lasts, check that no NetworkPolicy or firewall keeps the manager from reaching \
+                     the API server.",
         }
     }
 
@@ -248,18 +270,19 @@ reasons! {
             remedy: "",
         }
         ENDPOINT_UNREACHABLE "EndpointUnreachable" {
-            meaning: "The address has never answered the manager.",
+            meaning: "The manager has never been able to connect to the API's published address.",
             next: "The controller checks again every minute.",
-            remedy: "Correct the address, its DNS record or its load balancer; if only the manager has no route to it, set \
-                     the annotation k0smotron.io/check-endpoint to false.",
+            remedy: "Correct the address, its DNS record or its load balancer. If the address works for \
+                     clients and only the manager has no route to it, set the annotation \
+                     k0smotron.io/check-endpoint to false.",
         }
         ENDPOINT_FOREIGN "EndpointForeign" {
-            meaning: "Another server answers at the address.",
+            meaning: "A server without this cluster's certificate answers at the API's published address.",
             next: "The controller checks again every minute.",
             remedy: "Correct the address or its DNS record, or make its load balancer pass TLS through.",
         }
         ENDPOINT_LOST "EndpointLost" {
-            meaning: "The address has led to this cluster before, and no longer does.",
+            meaning: "The API's published address used to lead to this cluster, and no longer does.",
             next: "The controller checks again every minute.",
             remedy: "Repair the load balancer or the DNS record of the address.",
         }
@@ -316,42 +339,50 @@ reasons! {
             remedy: "",
         }
         PENDING_CHANGE "PendingChange" {
-            meaning: "Pods that were taken over from the Go implementation lack a change of the spec.",
-            next: "They keep running as they are.",
-            remedy: "Set the annotation k0smotron.io/restart-at as the message says.",
+            meaning: "A change of the spec has not reached the pods that were taken over from the Go \
+                      implementation.",
+            next: "The pods keep running unchanged until you ask for a restart.",
+            remedy: "Read \"Conversion\" in docs/take-over-hosted.md, because the restart erases a database \
+                     on an emptyDir. Then run the `kubectl annotate` command in the message, which sets \
+                     k0smotron.io/restart-at.",
         }
         OUTSIDE_WINDOW "OutsideWindow" {
             meaning: "Pods are due for a restart, but spec.rollout.window is closed.",
-            next: "The controller restarts them at the time in the message.",
-            remedy: "To restart them now, remove the window.",
+            next: "The controller restarts the pods when the window opens.",
+            remedy: "To restart the pods now, remove spec.rollout.window.",
         }
         ROLLOUT_STALLED "RolloutStalled" {
             meaning: "A pod with the new template crashes, is not Ready in time, or cannot pull its image.",
-            next: "Any other pods keep running. If none is Ready, the last good template returns where that is safe.",
-            remedy: "Correct the spec, or set it back to what worked before.",
+            next: "Any other pods keep running. If no pod is Ready, the controller rolls back to the last \
+                   working pod template where that is safe.",
+            remedy: "Read the failing pod's events with `kubectl describe pod POD` and its log with `kubectl \
+                     logs POD --previous`. Then correct or revert the change of the spec.",
         }
         VOLUMES_GROWING "VolumesGrowing" {
             meaning: "The volumes of etcd or of the control plane are smaller than the spec asks for.",
-            next: "The storage provider grows them. Pods restart only if their file system does not grow \
-                   otherwise, one at a time.",
-            remedy: "If that takes long, read the events of the PVC that the message names. Storage that \
-                     grows only while it is detached is not supported.",
+            next: "The storage provider expands the volumes. Pods restart, one at a time, only if their file \
+                   system cannot grow otherwise.",
+            remedy: "If this lasts, read the PVC's events with `kubectl describe pvc NAME`. Storage that can \
+                     be expanded only while it is detached is not supported.",
         }
         TAKING_SNAPSHOT "TakingSnapshot" {
             meaning: "A minor upgrade waits for the Snapshot that spec.backup.before asks for.",
-            next: "It goes on as soon as that Snapshot is stored.",
+            next: "The upgrade continues as soon as that Snapshot is stored.",
             remedy: "",
         }
         SNAPSHOT_FAILED "SnapshotFailed" {
             meaning: "A minor upgrade waits, because the Snapshot that spec.backup.before asks for has failed.",
             next: "The controller requests another one within ten minutes, and keeps the pods running.",
-            remedy: "Remove the cause that the message names, or set the annotation that it gives to go on without a Snapshot.",
+            remedy: "Fix the backup, as \"A backup fails\" in docs/troubleshooting.md describes. To continue \
+                     without a Snapshot, set the control plane's annotation k0smotron.io/skip-snapshot to \
+                     the value in the message.",
         }
         UPGRADE_BLOCKED "UpgradeBlocked" {
-            meaning: "The version in the spec cannot follow the one that runs, or the nodes must be upgraded \
-                      or asked first.",
+            meaning: "The cluster cannot go from the running version to the one in the spec, or its Nodes \
+                      are too old or have not been checked yet.",
             next: "The controller leaves the pods as they are until the upgrade is possible.",
-            remedy: "Set a version that the message allows, or upgrade the nodes that it names.",
+            remedy: "Set spec.version to at most one minor version above the running one, and upgrade Nodes \
+                     that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
         }
     }
 
@@ -387,30 +418,36 @@ reasons! {
         POD_REFUSED "PodRefused" {
             meaning: "Pod Security, a quota or a policy refuses the etcd pods, so etcd is down. Its volumes are intact.",
             next: "The StatefulSet tries again, at growing intervals.",
-            remedy: "Remove the cause that the message names; for a quota, set spec.storage.etcd.resources.",
+            remedy: "Allow the etcd pods in the namespace's Pod Security level, quota or admission policy. \
+                     If a quota requires requests or limits, set spec.storage.etcd.resources.",
         }
         MEMBER_NOT_READY "MemberNotReady" {
-            meaning: "A member is not Ready, but etcd works, because the others have a quorum.",
+            meaning: "An etcd member is not Ready. The other members have a quorum, so etcd still works.",
             next: "The controller waits for the member, and replaces it if its PVC is gone.",
-            remedy: "Remove the cause that the message names. Replace the member only if its volume is lost.",
+            remedy: "Find out why the member is down with `kubectl describe pod POD` and `kubectl logs POD \
+                     -c etcd`. Replace the member only if its volume is lost, as docs/storage.md describes.",
         }
         QUORUM_LOST "QuorumLost" {
             meaning: "Too few members are Ready, so etcd accepts no writes.",
             next: "The controller changes nothing in etcd until enough members are Ready.",
-            remedy: "Bring back the pods of etcd with their volumes. If those are lost, restart from a surviving member with \
-                     kubectl k0smotron recover, or restore a backup.",
+            remedy: "Get the etcd pods running again, and do not delete their PVCs. If their volumes are \
+                     lost, restart etcd from a surviving member with `kubectl k0smotron recover`, or restore \
+                     a backup. See docs/lost.md.",
         }
         RECOVERING "Recovering" {
             meaning: "The quorum is lost, and etcd restarts from one member, as a user has asked.",
-            next: "When the API is back, the controller deletes the other members' PVCs, and adds new members.",
+            next: "When the API works again, the controller deletes the other members' PVCs, and adds new \
+                   members.",
             remedy: "",
         }
         MEMBERSHIP_UNKNOWN "MembershipUnknown" {
-            meaning: "There is data of etcd but no record of its members, and no member answers. Or etcd no \
-                      longer lists members that the controller has not removed.",
-            next: "The controller changes nothing in etcd until it is known which data counts.",
-            remedy: "Find out with `kubectl describe pod` and `kubectl logs` why the pods of etcd are not \
-                     Ready. If you have restored etcd on purpose, delete the PVCs that the message names.",
+            meaning: "The controller cannot tell which members etcd has. Either etcd has data, but no member \
+                      is recorded and none answers, or etcd no longer lists members that the controller did \
+                      not remove.",
+            next: "The controller changes nothing in etcd until it knows which volumes hold the current data.",
+            remedy: "Find out why the etcd pods are not Ready with `kubectl describe pod POD` and `kubectl \
+                     logs POD -c etcd`. If you have restored etcd on purpose, delete the PVCs that the \
+                     message names.",
         }
     }
 
@@ -418,19 +455,22 @@ reasons! {
         tells: "Present only while a pod or its volume is on a node that is down; a K0smotronControlPlane repeats it.",
 
         NODE_DOWN "NodeDown" {
-            meaning: "The node of a pod is not Ready.",
-            next: "A pod without data moves to another node. One with data waits for its node.",
-            remedy: "Bring the node back. If it is lost, power it off and delete the Node.",
+            meaning: "A control plane or etcd pod is on a node that is not Ready.",
+            next: "A pod without data moves to another node. A pod that holds data waits for its node.",
+            remedy: "Bring the node back. If it is lost, power it off and delete the Node. Read \"A node is \
+                     down\" in docs/management-nodes.md first, because that can erase data.",
         }
         MOST_NODES_DOWN "MostNodesDown" {
             meaning: "Most nodes are not Ready, which points to the network or the API server.",
             next: "No pod is moved until at least half of the nodes are Ready.",
-            remedy: "Repair the management cluster, or delete the Nodes that are lost.",
+            remedy: "Repair the network or the API server of the management cluster. If nodes are lost for \
+                     good, power them off and delete their Nodes.",
         }
         VOLUME_STRANDED "VolumeStranded" {
             meaning: "The volume of an etcd member is tied to a node that is gone or being drained.",
             next: "The member is replaced if the others have a quorum.",
-            remedy: "Without a quorum, bring the node back with its disk, or restore a Snapshot.",
+            remedy: "If the other members have no quorum, bring the node back with its disk, or restore a \
+                     Snapshot. See \"Replacing nodes\" in docs/management-nodes.md.",
         }
     }
 
@@ -439,13 +479,18 @@ reasons! {
 
         ALMOST_FULL "AlmostFull" {
             meaning: "The database has used more than 70% of its space.",
-            next: "Writes fail when it is full.",
-            remedy: "Enlarge the volume or the quota as the message says. With etcd, you can delete objects instead.",
+            next: "Writes will fail when the database is full.",
+            remedy: "Enlarge the database's volume, or raise etcd's --quota-backend-bytes if that is the \
+                     limit. With etcd, you can delete objects in the workload cluster instead. See \"A full \
+                     database\" in docs/storage.md.",
         }
         FULL "Full" {
             meaning: "The etcd database has reached its quota, and refuses writes.",
-            next: "The controller reclaims free space every minute, and ends the alarm when there is room.",
-            remedy: "Enlarge the volume or the quota as the message says, or delete objects.",
+            next: "The controller reclaims free space every minute, and clears etcd's alarm when there is \
+                   room.",
+            remedy: "Raise spec.storage.etcd.persistence.size, or etcd's --quota-backend-bytes if that is \
+                     the limit. If you cannot add space, delete objects in the workload cluster. See \"etcd \
+                     is full\" in docs/troubleshooting.md.",
         }
     }
 
@@ -459,13 +504,18 @@ reasons! {
         }
         QUORUM_IN_ONE_PLACE "QuorumInOnePlace" {
             meaning: "The database loses its quorum if one node or zone fails.",
-            next: "Members stay where their volumes are.",
-            remedy: "Move a member: delete its pod, or replace it if its volume cannot follow.",
+            next: "The controller does not move members by itself.",
+            remedy: "Delete the pod of one member on that node or in that zone, so that it is scheduled \
+                     elsewhere. If its volume cannot follow, replace the member, as docs/storage.md \
+                     describes.",
         }
         VOLUMES_DELETED "VolumesDeleted" {
-            meaning: "PVCs of the database have been deleted, and last only as long as their pods.",
-            next: "Unless the other PVCs are a quorum, the cluster loses its data or its quorum when those pods end.",
-            remedy: "Follow the steps in the message, before any pod restarts for another reason.",
+            meaning: "PVCs of the database have been deleted, and Kubernetes keeps them only as long as \
+                      their pods exist.",
+            next: "When those pods end, the cluster loses its data or its quorum, unless a majority of the \
+                   members has intact PVCs.",
+            remedy: "Do not delete a pod or drain a node yet. Follow \"PVCs were deleted while their pods \
+                     run\" in docs/lost.md.",
         }
     }
 
@@ -479,33 +529,41 @@ reasons! {
         }
         TOO_MANY_OBJECTS "TooManyObjects" {
             meaning: "The watched objects in the hosting cluster exceed what the manager keeps in memory.",
-            next: "Nothing is changed there. They are listed again every five minutes.",
-            remedy: "Remove our labels from unrelated objects, or host fewer control planes there.",
+            next: "The controller changes nothing in the hosting cluster, and lists the objects again every \
+                   five minutes.",
+            remedy: "Remove k0smotron's labels from unrelated objects in the hosting cluster, or host fewer \
+                     control planes there.",
         }
         KUBECONFIG_MISSING "KubeconfigMissing" {
             meaning: "The Secret with the kubeconfig of the hosting cluster does not exist.",
             next: "Running pods stay as they are.",
-            remedy: "Create the Secret.",
+            remedy: "Create the Secret that spec.remoteHostCluster.kubeconfigRef names, with the hosting \
+                     cluster's kubeconfig.",
         }
         KUBECONFIG_NOT_GRANTED "KubeconfigNotGranted" {
-            meaning: "The Secret is in another namespace, and does not exist or does not allow this use.",
+            meaning: "The Secret with the hosting cluster's kubeconfig is in another namespace, and does not \
+                      exist or may not be used from this one.",
             next: "Running pods stay as they are.",
-            remedy: "Ask its owner to run the command in the message.",
+            remedy: "Ask the Secret's owner to add this namespace to its annotation \
+                     k0smotron.io/allow-use-from.",
         }
         KUBECONFIG_REFUSED "KubeconfigRefused" {
-            meaning: "The kubeconfig cannot be read, or contains commands, files or other settings that are not allowed.",
+            meaning: "The hosting cluster's kubeconfig cannot be read, or contains commands, file paths or \
+                      other settings that are not allowed.",
             next: "Running pods stay as they are.",
-            remedy: "Use a kubeconfig with embedded credentials.",
+            remedy: "Put a kubeconfig with embedded credentials into the Secret that \
+                     spec.remoteHostCluster.kubeconfigRef names. See \"The kubeconfig\" in docs/hosting.md.",
         }
         UNREACHABLE "Unreachable" {
             meaning: "The hosting cluster does not answer, or does not accept the credentials.",
             next: "Running pods stay as they are, and the controller keeps trying.",
-            remedy: "Check the network, and whether the credentials have expired.",
+            remedy: "Check that the manager can reach the hosting cluster's API, and that the credentials in \
+                     the Secret of spec.remoteHostCluster.kubeconfigRef have not expired.",
         }
         FORBIDDEN "Forbidden" {
-            meaning: "The user of the kubeconfig lacks a right in the hosting cluster.",
+            meaning: "The kubeconfig's user lacks a permission in the hosting cluster.",
             next: "Running pods stay as they are, and the controller keeps trying.",
-            remedy: "Grant the right that the message names.",
+            remedy: "In the hosting cluster, bind that user to the roles in install/hosting-roles.yaml.",
         }
     }
 
@@ -519,23 +577,30 @@ reasons! {
         }
         TAKING_SNAPSHOT "TakingSnapshot" {
             meaning: "The deletion waits for the Snapshot that spec.backup.before asks for.",
-            next: "It goes on as soon as that Snapshot is stored.",
+            next: "The deletion continues as soon as that Snapshot is stored.",
             remedy: "",
         }
         SNAPSHOT_FAILED "SnapshotFailed" {
             meaning: "The deletion waits, because the Snapshot that spec.backup.before asks for has failed.",
             next: "The controller requests another one within ten minutes, and deletes nothing.",
-            remedy: "Remove the cause that the message names, or set the annotation that it gives to go on without a Snapshot.",
+            remedy: "Fix the backup, as \"A backup fails\" in docs/troubleshooting.md describes. To continue \
+                     without a Snapshot, set the control plane's annotation k0smotron.io/skip-snapshot to \
+                     the value in the message.",
         }
         WAITING_FOR_HOSTING_CLUSTER "WaitingForHostingCluster" {
             meaning: "The cluster is being deleted, but its hosting cluster cannot be used.",
-            next: "After 15 minutes the deletion ends, and leaves the objects there.",
-            remedy: "To end it at once, set the annotation k0smotron.io/abandon-hosting-cluster to true.",
+            next: "After 15 minutes the deletion finishes, and leaves the control plane's objects in the \
+                   hosting cluster.",
+            remedy: "Restore access to the hosting cluster. To finish the deletion now and leave the objects \
+                     there, set the annotation k0smotron.io/abandon-hosting-cluster to true on the \
+                     k0smotron.io Cluster.",
         }
         WAITING_FOR_PODS "WaitingForPods" {
             meaning: "The cluster is being deleted; the message names the current step.",
             next: "The controller deletes the control plane, then etcd, and then removes its finalizer.",
-            remedy: "If only finalizers of others remain, find out why their controllers do not remove them.",
+            remedy: "If this lasts, look for pods that stay Terminating, and for other controllers' \
+                     finalizers in `kubectl get kmc NAME -o yaml`. See \"A deletion is stuck\" in \
+                     docs/troubleshooting.md.",
         }
     }
 
@@ -548,24 +613,27 @@ reasons! {
             remedy: "",
         }
         INVALID_SPEC "InvalidSpec" {
-            meaning: "The spec has errors, or asks for a change that a cluster that exists does not support.",
-            next: "Until they are corrected, the controller follows the last valid spec, if there is one.",
-            remedy: "Correct the fields that the message names.",
+            meaning: "The spec has errors, or asks for a change that an existing cluster does not support.",
+            next: "Until the spec is corrected, the controller follows the last valid one, if there is one.",
+            remedy: "Correct the fields that the message names. `kubectl explain` describes each field.",
         }
         INVALID_PATCH "InvalidPatch" {
             meaning: "A patch or a pod template cannot be applied, or the API server refuses the result.",
             next: "Until it is corrected, the controller follows the last valid spec, if there is one.",
-            remedy: "Correct or remove what the message names.",
+            remedy: "Correct or remove the failing entry of spec.patches, or the failing podTemplate. See \
+                     docs/customising.md.",
         }
         NOT_TAKEN_OVER "NotTakenOver" {
             meaning: "The Go implementation created the cluster, and something keeps the manager from taking it over.",
             next: "The controller writes only the status. The pods keep running, and the cluster can be deleted.",
-            remedy: "Remove the obstacle that the message names.",
+            remedy: "Look up the cause under \"Obstacles\" in docs/take-over-hosted.md, which says how to \
+                     remove it.",
         }
         ROOT_OWNER_LOST "RootOwnerLost" {
             meaning: "The hosting cluster lacks the ConfigMap that owns the objects of this control plane.",
             next: "Nothing is created, because the control plane may still run in another cluster.",
-            remedy: "Restore the former kubeconfig of the hosting cluster.",
+            remedy: "If the kubeconfig in spec.remoteHostCluster.kubeconfigRef has changed, restore the \
+                     previous one. Otherwise, restore the ConfigMap NAME-root-owner in the hosting cluster.",
         }
         CLAIMING "ClaimingHostingCluster" {
             meaning: "The ConfigMap that owns the objects in the hosting cluster is being created or taken over.",
@@ -574,65 +642,81 @@ reasons! {
         }
         HOST_TAKEN "HostTaken" {
             meaning: "A host name in spec.ingress or spec.gateway belongs to another cluster.",
-            next: "Until it is free, the controller follows the last valid spec, if there is one.",
-            remedy: "Choose another host name, or remove it from the cluster that the message names.",
+            next: "Until the name is free, the controller follows the last valid spec, if there is one.",
+            remedy: "Choose another host name in spec.ingress or spec.gateway, or remove this one from the \
+                     other cluster.",
         }
         GATEWAY_API_MISSING "GatewayAPIMissing" {
             meaning: "The spec has a gateway, but TLSRoutes are not installed or cannot be watched.",
-            next: "Until they can, the controller follows the last valid spec, if there is one.",
+            next: "Until TLSRoutes can be watched, the controller follows the last valid spec, if there is \
+                   one.",
             remedy: "Install the CRDs of the Gateway API, including TLSRoute.",
         }
         WAITING_FOR_ROUTE "WaitingForRoute" {
             meaning: "The spec gives a running cluster a new host name, whose route is not known to work yet.",
-            next: "Until it does, the cluster keeps its address, and no pod restarts for the new one.",
-            remedy: "If that takes long, correct what the message names.",
+            next: "Until the route works, the cluster keeps its current address, and no pod restarts for the \
+                   new one.",
+            remedy: "If this lasts, check that the new host name resolves to the ingress controller or the \
+                     Gateway, and that TLS is passed through. See \"Changing the address\" in \
+                     docs/one-address.md.",
         }
         DATA_SOURCE_MISSING "DataSourceMissing" {
             meaning: "The Secret with the address of the database, or with the certificates for an external etcd, is \
                       missing or incomplete.",
             next: "The controller creates and changes no pods until it exists.",
-            remedy: "Create the Secret that the message names.",
+            remedy: "Create the Secret that spec.storage refers to, or add the key that it lacks. See \
+                     docs/databases.md.",
         }
         WAITING_FOR_FORMER_CLUSTER "WaitingForFormerCluster" {
             meaning: "Objects of a deleted cluster of the same name still exist.",
             next: "The controller waits until Kubernetes has deleted them.",
-            remedy: "If that takes long, check the finalizers of the object that the message names.",
+            remedy: "If this lasts, check which finalizer holds the leftover object, with `kubectl get KIND \
+                     NAME -o yaml`.",
         }
         DATA_MISSING "DataMissing" {
-            meaning: "The cluster has served, and the volumes with its data are gone or empty.",
-            next: "It stays down, because its workers would drop their pods if it started empty.",
-            remedy: "Restore a Snapshot or the volumes, or start empty with the annotation in the message.",
+            meaning: "The cluster's data is missing: the cluster has run before, but its volumes have been \
+                      deleted or are empty.",
+            next: "The control plane stays down, because the workers would stop their pods if it started \
+                   with an empty database.",
+            remedy: "Restore a Snapshot with `kubectl k0smotron restore NAME --from SNAPSHOT`, or restore \
+                     the volumes. If no copy is left, the annotation k0smotron.io/start-empty gives up the \
+                     data. See \"Lost data\" in docs/storage.md.",
         }
         WAITING_FOR_RESTORE "WaitingForRestore" {
-            meaning: "The Cluster comes from a backup, and some of its objects have not arrived.",
+            meaning: "The Cluster was restored from a backup, and some of its objects have not been restored \
+                      yet.",
             next: "The controller waits for CAs without a limit, and for other objects for 30 seconds.",
-            remedy: "Restore the object that the message names.",
+            remedy: "Restore the missing object from the same backup. See \"Restoring the management \
+                     cluster\" in docs/backup-and-move.md.",
         }
         VOLUMES_OF_FORMER_CLUSTER "VolumesOfFormerCluster" {
             meaning: "PVCs of a deleted cluster of the same name exist, and their data may still be needed.",
-            next: "The controller creates nothing until it is decided what happens to them.",
-            remedy: "Choose another name, or use their data again with the annotation \
-                     k0smotron.io/reuse-volumes: \"true\".",
+            next: "The controller creates nothing until those PVCs are reused or deleted.",
+            remedy: "To reuse the data, set the annotation k0smotron.io/reuse-volumes: \"true\" on the \
+                     k0smotron.io Cluster. Otherwise, give this cluster another name, or delete the PVCs \
+                     once nobody needs their data.",
         }
         POD_REFUSED "PodRefused" {
             meaning: "Pod Security, a quota or a policy refuses a pod of the control plane or of etcd.",
             next: "The StatefulSet tries again, at growing intervals. A restart that is due waits.",
-            remedy: "Remove the cause that the message names. The pods need the Pod Security level baseline; \
-                     for restricted, set spec.podSecurity; for a quota, set spec.resources and spec.storage.etcd.resources.",
+            remedy: "Allow the pods in the namespace's Pod Security level, quota or admission policy. They \
+                     need the level baseline, unless spec.podSecurity is Restricted. If a quota requires \
+                     requests or limits, set spec.resources and spec.storage.etcd.resources.",
         }
         EXPANSION_NOT_ALLOWED "ExpansionNotAllowed" {
-            meaning: "The spec asks for larger volumes, or the database needs them within maxSize, but their \
-                      storage class, a quota or a policy does not allow that.",
-            next: "The controller leaves what has not grown yet as it is, and asks again every minute.",
-            remedy: "Remove the cause that the message names, for example by setting allowVolumeExpansion in \
-                     the storage class. Or set the size back, or remove maxSize.",
+            meaning: "The volumes have to grow, because of the spec or within maxSize, but their \
+                      StorageClass, a quota or a policy does not allow that.",
+            next: "The controller leaves the remaining volumes as they are, and tries again every minute.",
+            remedy: "Set allowVolumeExpansion to true in the StorageClass, or raise the namespace's storage \
+                     quota. To keep the current size instead, revert the size in the spec or remove maxSize.",
         }
         APPLY_FAILED "ApplyFailed" {
             meaning: "An object could not be written, or somebody else has created one with a name that this \
                       cluster needs.",
             next: "The controller repeats writes that have failed, and leaves objects of others alone.",
-            remedy: "Remove the cause that the message names; if a name is taken, give this cluster another \
-                     name.",
+            remedy: "If the API server refused a write, correct the permission, quota or admission webhook \
+                     that its error names. If a name is taken, create this cluster under another name. For a \
+                     restored Cluster in a hosting cluster, see \"Moving and restoring\" in docs/hosting.md.",
         }
     }
 
@@ -642,37 +726,43 @@ reasons! {
         CONFIRMATION_NEEDED "ConfirmationNeeded" {
             meaning: "A restore would replace data, or start a copy of a cluster that exists.",
             next: "Nothing is restored without a confirmation.",
-            remedy: "Set the annotation that the message shows, or remove spec.restore.",
+            remedy: "To confirm the restore, set the control plane's annotation k0smotron.io/reinitialize to \
+                     the value in the message. To cancel it, remove spec.restore.",
         }
         WAITING_FOR_SNAPSHOT "WaitingForSnapshot" {
             meaning: "The Snapshot does not exist, or is not stored yet.",
-            next: "The restore goes on when it is Ready.",
-            remedy: "Correct the name, or apply the manifest from the bucket.",
+            next: "The restore continues when the Snapshot is Ready.",
+            remedy: "Compare spec.restore.snapshot with `kubectl get snapshots.k0smotron.io`. If the \
+                     Snapshot exists only in the bucket, apply the manifest that is stored beside its file.",
         }
         REFUSED "Refused" {
             meaning: "The Snapshot cannot be restored into this cluster. No data was changed.",
-            next: "The controller tries again.",
-            remedy: "Do what the message says.",
+            next: "The controller keeps trying, and starts a confirmed restore as soon as the cause is gone.",
+            remedy: "Fix the error in the message, or name another Snapshot in spec.restore.snapshot. If you \
+                     no longer want the restore, remove the annotation k0smotron.io/reinitialize and \
+                     spec.restore.",
         }
         CHECKING "Checking" {
             meaning: "A Job restores the Snapshot into scratch space.",
-            next: "If that succeeds, the cluster stops.",
+            next: "If that succeeds, the controller stops the control plane to replace its data.",
             remedy: "",
         }
         STOPPING "Stopping" {
-            meaning: "The pods are ending.",
-            next: "The restore goes on when they are gone.",
-            remedy: "If a pod stays, bring its node back, or power it off and delete the Node.",
+            meaning: "The control plane's pods are being stopped for the restore.",
+            next: "The restore continues when the pods have terminated.",
+            remedy: "If a pod stays Terminating, bring its node back, or power the node off and delete the \
+                     Node.",
         }
         TAKING_FINAL_SNAPSHOT "TakingFinalSnapshot" {
-            meaning: "The present data is being saved.",
-            next: "Then its volumes are deleted.",
+            meaning: "The cluster's current data is being saved in a final Snapshot.",
+            next: "The controller then deletes the old volumes.",
             remedy: "",
         }
         WAITING_FOR_VOLUME_DELETION "WaitingForVolumeDeletion" {
             meaning: "Old PVCs may hold data that no Snapshot has.",
-            next: "The cluster stays down until they are gone, or the restore is cancelled.",
-            remedy: "Save what you need from the named PVCs, and delete them.",
+            next: "The cluster stays down until you delete those PVCs or cancel the restore.",
+            remedy: "Save what you need from the old PVCs, and then delete them. See \"If there is no final \
+                     Snapshot\" in docs/restore.md.",
         }
         DELETING_VOLUMES "DeletingVolumes" {
             meaning: "The old PVCs are being deleted. The restore can no longer be cancelled.",
@@ -685,9 +775,10 @@ reasons! {
             remedy: "",
         }
         RESTORE_FAILED "RestoreFailed" {
-            meaning: "The new PVC could not be filled.",
+            meaning: "The Snapshot could not be written to the new PVC.",
             next: "The controller tries again.",
-            remedy: "Do what the message says, or restore another Snapshot.",
+            remedy: "Fix the error in the message, or restore another Snapshot. If the volume is too small, \
+                     raise its size in the spec and delete the new PVC.",
         }
         STARTING "Starting" {
             meaning: "The pods start with the restored data.",
@@ -720,14 +811,18 @@ reasons! {
             remedy: "",
         }
         NO_FINAL_SNAPSHOT "NoFinalSnapshot" {
-            meaning: "The cluster is hibernated, but only its volumes have the newest data.",
+            meaning: "The cluster is hibernated without a final Snapshot, so only its volumes have the \
+                      newest data.",
             next: "A move stays blocked.",
-            remedy: "Correct what BackupReady reports, wake the cluster and hibernate it again.",
+            remedy: "Fix the error in the condition BackupReady. Then set spec.hibernate to false, wait \
+                     until the cluster is Available, and set it to true again.",
         }
         NOT_PREPARED "NotPrepared" {
-            meaning: "Something that a move needs is missing.",
+            meaning: "The cluster does not meet a requirement of clusterctl move, such as the move label on \
+                      the backup's Secrets.",
             next: "Nothing else is affected.",
-            remedy: "Before a move, do what the message says.",
+            remedy: "Before you run clusterctl move, follow \"Moving a hosted cluster with its data\" in \
+                     docs/backup-and-move.md.",
         }
     }
 
@@ -763,25 +858,30 @@ reasons! {
         REWRITE_FAILED "RewriteFailed" {
             meaning: "A Secret could not be stored again, for example because an admission webhook refuses it.",
             next: "The controller keeps all keys, and tries again.",
-            remedy: "Fix the cause that the message names, in the workload cluster.",
+            remedy: "In the workload cluster, repair the admission webhook or policy that refuses the \
+                     update, or exempt Secrets from it until the rotation ends.",
         }
         KEYS_UNUSABLE "KeysUnusable" {
-            meaning: "The Secret with the keys is missing or damaged, or does not match the API servers.",
+            meaning: "The Secret with the encryption keys is missing or damaged, or does not match the keys \
+                      that the API servers use.",
             next: "Running API servers keep their keys, and no new ones are generated.",
-            remedy: "Restore the Secret as the message says.",
+            remedy: "Recreate the Secret from the keys that the API servers still have, as \"Lost keys\" in \
+                     docs/encryption.md describes.",
         }
     }
 
     events {
         DELETED_WITHOUT_SNAPSHOT "DeletedWithoutSnapshot" {
-            meaning: "The Snapshot that spec.backup.before asks for was not taken, because the database was gone or went at once, as in a foreground deletion.",
-            next: "The deletion ends, and earlier Snapshots stay.",
-            remedy: "Delete clusters in the background.",
+            meaning: "The Snapshot that spec.backup.before asks for was not taken, because the database was \
+                      already gone or was deleted together with the cluster, as in a foreground deletion.",
+            next: "The deletion finishes, and earlier Snapshots are kept.",
+            remedy: "Next time, delete the cluster with `--cascade=background`, which is kubectl's default. \
+                     For Argo CD, see \"Deletion\" in docs/gitops.md.",
         }
         CAS_REPLACED "CAsReplaced" {
             meaning: "The cluster has new CAs, as the annotation k0smotron.io/replace-cas asks.",
             next: "The old kubeconfigs and tokens are refused.",
-            remedy: "Wake the cluster, and replace its workers or join them again.",
+            remedy: "Set spec.hibernate to false, and then replace the workers or join them again.",
         }
         CREATED "Created" {
             meaning: "The controller begins to create the control plane.",
@@ -828,7 +928,8 @@ reasons! {
         CA_EXPIRING "CAExpiring" {
             meaning: "A CA expires within 180 days.",
             next: "The controller repeats this event every week, but does not renew the CA.",
-            remedy: "Replace the CA before it expires.",
+            remedy: "Replace the CA before it expires, as \"Lost or expiring CAs\" in docs/certificates.md \
+                     describes.",
         }
         MEMBER_ADDED "MemberAdded" {
             meaning: "A new member joins etcd, first without a vote.",
@@ -878,9 +979,11 @@ reasons! {
             remedy: "",
         }
         DATA_KEPT "DataKept" {
-            meaning: "The cluster is deleted, but its data stays in the external etcd.",
-            next: "Another cluster with the same prefix would find that data.",
-            remedy: "Delete the keys with the prefix in the message when nobody needs them.",
+            meaning: "The cluster is deleted, but its data remains in the external etcd, or a Secret with \
+                      its CAs or encryption keys is kept for the remaining data.",
+            next: "Another cluster with the same etcd prefix or the same volumes would find that data.",
+            remedy: "When nobody needs the data, delete the etcd keys below the prefix, or the PVCs and the \
+                     Secret, that the message names.",
         }
         PRUNED "Pruned" {
             meaning: "The controller has deleted objects that are not needed any more.",
@@ -896,17 +999,20 @@ reasons! {
         INVALID_DELETE_AFTER "InvalidDeleteAfter" {
             meaning: "The annotation k0smotron.io/delete-after is not a duration.",
             next: "The cluster is not deleted until that is corrected.",
-            remedy: "Correct the annotation; the duration counts from the creation of the cluster.",
+            remedy: "Set the annotation to a duration such as 8h. It counts from the cluster's creation, so \
+                     an older cluster is deleted at once.",
         }
         DELETE_AFTER_IGNORED "DeleteAfterIgnored" {
             meaning: "The annotation k0smotron.io/delete-after is on an object that k0smotron does not delete.",
             next: "The cluster is not deleted.",
-            remedy: "Remove the annotation, and do what the message says.",
+            remedy: "Remove the annotation. It works only on an unprotected cluster: a standalone \
+                     k0smotron.io Cluster, or a Cluster API Cluster with a k0smotron control plane.",
         }
         HOSTING_CLUSTER_ABANDONED "HostingClusterAbandoned" {
             meaning: "The cluster is deleted, but its pods, keys and PVCs may remain in the hosting cluster.",
             next: "Nothing else happens.",
-            remedy: "When nobody needs the data, delete the ConfigMap that the message names, and the PVCs.",
+            remedy: "When nobody needs the data, delete the ConfigMap NAME-root-owner and the cluster's PVCs \
+                     in the hosting cluster.",
         }
         STARTED_EMPTY "StartedEmpty" {
             meaning: "A user has confirmed that the cluster starts without its lost data.",
@@ -916,7 +1022,8 @@ reasons! {
         RESTARTED_EMPTY "RestartedEmpty" {
             meaning: "The database was on an emptyDir, and has been deleted with its pod.",
             next: "The cluster serves an empty database.",
-            remedy: "Use a PVC or another storage for a cluster whose data matters.",
+            remedy: "For a cluster whose data matters, use etcd, an external database, or a PVC in \
+                     spec.persistence. See docs/storage.md.",
         }
         TAKEN_OVER "TakenOver" {
             meaning: "The manager has taken over a cluster of the Go implementation.",
@@ -924,19 +1031,23 @@ reasons! {
             remedy: "Nothing.",
         }
         CONVERSION_DUE "ConversionDue" {
-            meaning: "A certificate expires that the manager cannot renew in pods of the Go implementation.",
+            meaning: "A certificate expires soon, and the manager cannot renew it while the pods have the Go \
+                      implementation's template.",
             next: "Nothing happens by itself.",
-            remedy: "Do what the message says before that date.",
+            remedy: "For the certificate of the workers' API proxy, give the annotation \
+                     k0smotron.io/restart-at a new value. If the database is on an emptyDir, that would \
+                     erase it: restart only the container to renew k0s's certificates, and do not delete the \
+                     pod.",
         }
         TAKEN_BACK "TakenBack" {
             meaning: "Generated objects had lost their owner, as after a restore from a backup.",
-            next: "They belong to the cluster again.",
+            next: "The controller has made the cluster their owner again.",
             remedy: "Nothing.",
         }
         VOLUMES_GROWN "VolumesGrown" {
             meaning: "The volumes with the database have grown by themselves, as maxSize allows.",
             next: "New volumes get that size too. Members of etcd restart one at a time to use the space.",
-            remedy: "Nothing, unless the message says that they cannot grow further.",
+            remedy: "If the volumes have reached maxSize, raise it before the database fills them.",
         }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",

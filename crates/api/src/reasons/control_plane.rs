@@ -26,19 +26,22 @@ reasons! {
         WAITING_FOR_FORMER_HOSTED_CLUSTER "WaitingForFormerHostedCluster" {
             meaning: "A former `k0smotron.io` Cluster of the same name is still being deleted.",
             next: "The controller creates a new one after that.",
-            remedy: "If that takes long, look for the cause in the condition Deleting of that Cluster.",
+            remedy: "If this lasts, read that Cluster's condition Deleting with `kubectl describe kmc NAME`.",
         }
         WAITING_FOR_RESTORE "WaitingForRestore" {
             meaning: "The control plane was restored from a backup, and its `k0smotron.io` Cluster was not.",
-            next: "The controller creates no new one, which could start empty.",
-            remedy: "Restore that Cluster, or remove the annotation that the message names.",
+            next: "The controller does not create a new Cluster, because that could start with an empty \
+                   database.",
+            remedy: "Restore the k0smotron.io Cluster from the same backup. To create a new one instead, \
+                     remove the annotation k0sproject.io/cluster-id from the Cluster API Cluster.",
         }
         INFRASTRUCTURE_NOT_PROVISIONED "InfrastructureNotProvisioned" {
             meaning: "A replica is Ready, but the infrastructure object that k0smotron manages is not marked as \
                       provisioned, so the Cluster gets no workers.",
             next: "The controller marks it when the API answers or the Cluster is two minutes old, and tries again \
                    after a failure.",
-            remedy: "If the condition Reconciled names a cause, remove it.",
+            remedy: "If this lasts, look for a failed write in the condition Reconciled, with `kubectl \
+                     describe k0smotroncontrolplane NAME`.",
         }
         APPLY_FAILED "ApplyFailed" {
             meaning: "A `k0smotron.io` Cluster with the name that is needed exists and belongs to somebody \
@@ -74,17 +77,18 @@ reasons! {
                 workload cluster rejects the k0s configuration.",
 
         ENDPOINT_REFUSED "EndpointRefused" {
-            meaning: "The infrastructure object has another endpoint than the API, and its provider refuses \
-                      to change it.",
+            meaning: "The endpoint in the infrastructure object differs from the API's address, and the \
+                      infrastructure provider refuses to change it.",
             next: "The Cluster and new workers get the address of the API, and the controller keeps trying.",
-            remedy: "Give the API the address that the infrastructure object has, or create the cluster \
-                     again with an address that stays.",
+            remedy: "Set spec.externalAddress and the API's port to the endpoint in the infrastructure \
+                     object, or create the cluster again with an address that does not change.",
         }
         INFRASTRUCTURE_UNKNOWN "InfrastructureUnknown" {
             meaning: "The infrastructure object of the Cluster cannot be read, so it gets no endpoint.",
             next: "The controller writes to it as soon as it can read it.",
-            remedy: "Install its provider, correct spec.infrastructureRef of the Cluster, or grant the \
-                     permission that the message names.",
+            remedy: "Check that spec.infrastructureRef of the Cluster is right and that its provider is \
+                     installed. If access is forbidden, grant the manager the permission that the message \
+                     names.",
         }
         UNKNOWN "ReconciledUnknown" {
             meaning: "The `k0smotron.io` Cluster has not reported it yet.",
@@ -100,7 +104,7 @@ reasons! {
             meaning: "Some pods do not run as the spec asks for; the message tells how many, or why the \
                       rollout has stopped.",
             next: "One pod restarts at a time, unless the rollout has stopped.",
-            remedy: "If it has stopped, remove the cause that the message names.",
+            remedy: "If the rollout has stopped, follow \"A rollout is stuck\" in docs/troubleshooting.md.",
         }
         NOT_ROLLING_OUT "NotRollingOut" {
             meaning: "No pod has to restart.",
@@ -151,8 +155,8 @@ reasons! {
             meaning: "The Cluster still has worker Machines or MachinePools, which cannot be drained without \
                       a control plane.",
             next: "The controller waits until they are deleted.",
-            remedy: "Delete them, or set the annotation k0smotron.io/delete-without-workers: \"true\" on the \
-                     control plane.",
+            remedy: "Delete the workers, or the whole Cluster. To continue without draining them, set the \
+                     annotation k0smotron.io/delete-without-workers: \"true\" on the control plane.",
         }
         DELETE_HOSTED "DeleteHosted" {
             meaning: "The `k0smotron.io` Cluster with the pods has to be deleted.",
@@ -162,7 +166,7 @@ reasons! {
         WAITING_FOR_HOSTED_CLUSTER_DELETION "WaitingForHostedClusterDeletion" {
             meaning: "The `k0smotron.io` Cluster with the pods is being deleted.",
             next: "The controller removes its finalizer after that.",
-            remedy: "If that takes long, look for the cause in the condition Deleting of that Cluster.",
+            remedy: "If this lasts, read that Cluster's condition Deleting with `kubectl describe kmc NAME`.",
         }
         REMOVE_FINALIZER "RemoveFinalizer" {
             meaning: "Nothing of the control plane is left.",
@@ -198,19 +202,22 @@ reasons! {
             remedy: "",
         }
         RANGES_KEPT "RangesKept" {
-            meaning: "The Cluster has other pod or Service ranges than the running cluster.",
-            next: "The running ranges stay, and the rest of the spec is followed.",
-            remedy: "Put the ranges from the message into spec.clusterNetwork of the Cluster.",
+            meaning: "The pod or Service ranges in the Cluster's spec.clusterNetwork differ from those that \
+                      the running cluster uses.",
+            next: "The cluster keeps its current ranges, and the rest of the spec is applied.",
+            remedy: "Set spec.clusterNetwork of the Cluster to the running ranges, which the message lists.",
         }
         RANGE_NOT_USED "RangeNotUsed" {
-            meaning: "The Cluster has a pod or Service range that k0s cannot take.",
+            meaning: "The Cluster has a pod or Service range that k0s cannot use.",
             next: "The cluster runs without that range.",
-            remedy: "Remove it, or create the Cluster with one IPv4 and one IPv6 range for both pods and Services.",
+            remedy: "Remove that range from spec.clusterNetwork, or create the Cluster with one IPv4 and one \
+                     IPv6 range for both pods and Services.",
         }
         ADDRESS_IN_RANGE "AddressInRange" {
             meaning: "The endpoint has an address inside the pod or Service range.",
-            next: "Nothing is held back, but nodes may lose their route to that address.",
-            remedy: "Use another address, or create the Cluster with other ranges.",
+            next: "No operation is blocked, but nodes may lose their route to that address.",
+            remedy: "Use an address outside those ranges, or create the Cluster with other ranges in \
+                     spec.clusterNetwork.",
         }
         REPLICAS_RESTORED "ReplicasRestored" {
             meaning: "Somebody has scaled the `k0smotron.io` Cluster, but the K0smotronControlPlane owns \
@@ -226,7 +233,8 @@ reasons! {
         INTERNAL_ERROR "InternalError" {
             meaning: "The controller could not build an object, which is a defect of k0smotron.",
             next: "It goes on without that object.",
-            remedy: "Report the defect together with the message.",
+            remedy: "Report the bug, with this event and the output of `kubectl k0smotron support-bundle \
+                     NAME`.",
         }
     }
 }

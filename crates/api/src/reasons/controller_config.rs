@@ -14,19 +14,24 @@ pub mod data_secret_available {
         }
         WAITING_FOR_KEYS "WaitingForKeys" {
             meaning: "Secrets with the CAs, the service account key or the tunnel of the Cluster are missing or incomplete.",
-            next: "The controller looks again every 15 seconds.",
-            remedy: "Without a K0sControlPlane, create the Secrets that the message names.",
+            next: "The manager looks again every 15 seconds.",
+            remedy: "With a K0sControlPlane, read its conditions CertificatesAvailable and TunnelReady. \
+                     Without one, create the missing Secrets yourself, with tls.crt and tls.key, and leave \
+                     spec.tunneling disabled.",
         }
         WAITING_FOR_FIRST_CONTROLLER "WaitingForFirstController" {
             meaning: "Another Machine initializes the cluster.",
-            next: "This one joins when the cluster runs.",
-            remedy: "If that Machine is gone and there is no K0sControlPlane, delete the ConfigMap that the \
-                     message names.",
+            next: "This Machine joins once the cluster is running.",
+            remedy: "If that Machine has been deleted and there is no K0sControlPlane, make sure that its \
+                     host does not run k0s. Then delete the lock, which is the ConfigMap that the message \
+                     names.",
         }
         WAITING_FOR_CONTROLLER "WaitingForController" {
             meaning: "The cluster is initialized, but there is no controller through which this one can join.",
-            next: "The controller waits for one; it never initializes the cluster again.",
-            remedy: "If that takes long, look for the cause in the conditions of the control plane.",
+            next: "The manager waits for such a controller, and never initializes the cluster a second time.",
+            remedy: "If this lasts, check that a controller is healthy with `kubectl describe \
+                     k0scontrolplane NAME`, and that the load balancer forwards the k0s API port, by default \
+                     9443.",
         }
     }
 }

@@ -44,12 +44,14 @@ reasons! {
         CLUSTER_NOT_FOUND "ClusterNotFound" {
             meaning: "The `k0smotron.io` Cluster does not exist, or is being deleted.",
             next: "The controller waits for a Cluster of that name.",
-            remedy: "Create the Cluster, or a JoinTokenRequest that names another one.",
+            remedy: "Create the Cluster that spec.clusterName names, or create a JoinTokenRequest for an \
+                     existing one.",
         }
         CLUSTER_PAUSED "ClusterPaused" {
             meaning: "The `k0smotron.io` Cluster is paused.",
-            next: "The controller goes on when the pause ends.",
-            remedy: "End the pause of that Cluster.",
+            next: "The controller continues when the Cluster is resumed.",
+            remedy: "Remove the annotation cluster.x-k8s.io/paused from that Cluster. With Cluster API, also \
+                     set spec.paused of its Cluster to false.",
         }
         WAITING_FOR_ENDPOINT "WaitingForEndpoint" {
             meaning: "The address of the API is not known yet.",
@@ -71,8 +73,8 @@ reasons! {
         WORKLOAD_CLUSTER_UNREACHABLE "WorkloadClusterUnreachable" {
             meaning: "The workload cluster does not answer.",
             next: "The controller asks it again every 15 seconds.",
-            remedy: "If that goes on, remove the cause that the message names, or look at the conditions of \
-                     the Cluster.",
+            remedy: "If this lasts, find out why the API is down with `kubectl k0smotron describe CLUSTER`. \
+                     If the API is up, check the network between the manager and the API.",
         }
         NOT_OURS "NotOurs" {
             meaning: "A Secret with the name of the request exists and belongs to somebody else.",
@@ -100,7 +102,8 @@ reasons! {
         JOIN_PORT_CLOSED "JoinPortClosed" {
             meaning: "A controller token names the port of the k0s join API, which the Service does not expose.",
             next: "The port stays closed.",
-            remedy: "Forward that port to the control plane pods, only for the hosts that join.",
+            remedy: "Forward that port to the control plane pods, only for the hosts that join. See \
+                     \"Reaching the join API\" in docs/controller-tokens.md.",
         }
         TOKEN_EXPIRED "TokenExpired" {
             meaning: "The token has expired.",
@@ -116,7 +119,8 @@ reasons! {
             meaning: "The request was deleted, but its token still exists, because the workload cluster did \
                       not answer for ten minutes.",
             next: "The controller does not try again.",
-            remedy: "Delete the Secret that the message names in the workload cluster.",
+            remedy: "In the workload cluster, run `kubectl delete secret -n kube-system bootstrap-token-ID` \
+                     with the token's ID.",
         }
     }
 }

@@ -12,13 +12,13 @@ reasons! {
             remedy: "",
         }
         AMBIGUOUS_NODE "AmbiguousNode" {
-            meaning: "Several Nodes fit the Machine equally well.",
-            next: "The controller changes none of them until one fits best.",
+            meaning: "Several Nodes match the Machine equally well.",
+            next: "The manager changes none of those Nodes until one is the best match.",
             remedy: "Add the label k0smotron.io/machine-name with the name of the Machine to the right Node.",
         }
         PROVIDER_ID_MISMATCH "ProviderIDMismatch" {
-            meaning: "The Node that fits the Machine has another provider ID.",
-            next: "The controller leaves the Node as it is, because a provider ID cannot be changed.",
+            meaning: "The Node that matches the Machine has a different provider ID.",
+            next: "The manager leaves the Node as it is, because a provider ID cannot be changed.",
             remedy: "If the Node belongs to this Machine, delete the Node and restart its kubelet.",
         }
     }
@@ -27,13 +27,14 @@ reasons! {
         tells: "Whether a Machine of a K0sControlPlane was made from its present spec.",
 
         UP_TO_DATE "UpToDate" {
-            meaning: "It was, or has no record of its spec.",
+            meaning: "The Machine was created from the current spec, or has no record of its spec.",
             next: "There is nothing to do.",
             remedy: "",
         }
         NOT_UP_TO_DATE "NotUpToDate" {
-            meaning: "The message tells how it differs.",
-            next: "The controller replaces or updates it, as the conditions of the control plane say.",
+            meaning: "The Machine differs from the control plane's current spec.",
+            next: "The manager replaces or updates the Machine. The control plane's conditions show the \
+                   progress.",
             remedy: "",
         }
     }
@@ -43,29 +44,33 @@ reasons! {
                 runs etcd.",
 
         HEALTHY "Healthy" {
-            meaning: "It has joined and renews its lease; the message tells why a deleted Machine is held.",
+            meaning: "The Machine's controller has joined and renews its lease. If the Machine is being \
+                      deleted, the message says what the deletion waits for.",
             next: "There is nothing to do.",
             remedy: "",
         }
         JOINING "Joining" {
-            meaning: "It has not joined yet.",
-            next: "The controller waits.",
+            meaning: "The Machine's controller has not joined the cluster yet.",
+            next: "The manager waits.",
             remedy: "",
         }
         NOT_HEALTHY "NotHealthy" {
-            meaning: "It does not renew its lease.",
-            next: "The controller waits.",
-            remedy: "Repair its host, or delete the Machine.",
+            meaning: "The Machine's controller has stopped renewing its lease, so k0s or its host is \
+                      probably down.",
+            next: "The manager waits.",
+            remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
+                     To replace the controller instead, run `kubectl delete machine NAME`.",
         }
         LEAVING "Leaving" {
-            meaning: "It is leaving or has left.",
-            next: "The controller releases the Machine if that is deleted.",
+            meaning: "The Machine's controller is leaving the cluster, or has left it.",
+            next: "If the Machine is being deleted, the manager then lets Cluster API delete its host.",
             remedy: "",
         }
         CONNECTION_DOWN "ConnectionDown" {
-            meaning: "Its cluster does not answer.",
-            next: "The controller keeps trying.",
-            remedy: "Check the load balancer and the hosts.",
+            meaning: "The controller's health is unknown, because the workload cluster's API does not answer.",
+            next: "The manager keeps trying.",
+            remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
+                     controllers, and that k0s is running on their hosts.",
         }
     }
 
@@ -74,14 +79,15 @@ reasons! {
                 ControllerManagerHealthy says the same of the controller manager.",
 
         HEALTHY "Healthy" {
-            meaning: "It runs.",
+            meaning: "The component is running.",
             next: "There is nothing to do.",
             remedy: "",
         }
         NOT_HEALTHY "NotHealthy" {
-            meaning: "It does not start, or keeps exiting.",
-            next: "The controller does not replace the Machine for this.",
-            remedy: "Follow the condition ControlPlaneComponentsHealthy of the control plane.",
+            meaning: "The component does not start, or keeps exiting.",
+            next: "The manager does not replace the Machine for this.",
+            remedy: "Read the component's error with `journalctl -u k0scontroller` on the host, and correct \
+                     its settings in spec.k0sConfigSpec of the K0sControlPlane.",
         }
     }
 
@@ -89,18 +95,21 @@ reasons! {
         tells: "What a K0sControlPlane does about a Machine that has failed its MachineHealthCheck.",
 
         REMEDIATION_DEFERRED "RemediationDeferred" {
-            meaning: "It cannot be replaced now; the message tells why.",
-            next: "The controller replaces it later.",
+            meaning: "The unhealthy Machine cannot be replaced yet, for the reason in the message.",
+            next: "The manager replaces the Machine later.",
             remedy: "",
         }
         CANNOT_BE_REMEDIATED "CannotBeRemediated" {
-            meaning: "It is the only controller, or too many replacements have failed.",
-            next: "The controller leaves it as it is.",
-            remedy: "Correct the cause, and delete the Machine.",
+            meaning: "The Machine is not replaced, because it is the only controller, or too many \
+                      replacements have failed.",
+            next: "The manager leaves the Machine as it is.",
+            remedy: "If it is the only controller, repair its host or raise spec.replicas of the \
+                     K0sControlPlane. If replacements have failed, fix the error that `journalctl -u \
+                     k0scontroller` shows on the host, and then delete the Machine.",
         }
         MACHINE_DELETING "MachineDeleting" {
-            meaning: "It is being deleted.",
-            next: "The controller creates its replacement.",
+            meaning: "The unhealthy Machine is being deleted.",
+            next: "The manager creates its replacement.",
             remedy: "",
         }
     }

@@ -10,8 +10,9 @@ reasons! {
         UNSCHEDULABLE "Unschedulable" {
             meaning: "No node of the management cluster can take the pod.",
             next: "The pod starts by itself as soon as a node fits.",
-            remedy: "Add a node, or lower the requests in spec.resources (for etcd: spec.storage.etcd.resources), or use fewer --workers. \
-                     If a volume is missing, provide a default StorageClass or name one in the spec.",
+            remedy: "Add a node, or lower the requests in spec.resources (for etcd: \
+                     spec.storage.etcd.resources), or pass fewer --workers to `kubectl k0smotron up`. If a \
+                     volume is missing, provide a default StorageClass or name one in the spec.",
         }
         IMAGE_NOT_PULLED "ImageNotPulled" {
             meaning: "The node cannot pull the image.",
@@ -20,9 +21,10 @@ reasons! {
                      nodes can pull.",
         }
         INPUT_MISSING "InputMissing" {
-            meaning: "A Secret, a ConfigMap or a volume that the pod needs cannot be had.",
+            meaning: "A Secret, a ConfigMap or a volume that the pod needs is missing or cannot be mounted.",
             next: "The node tries again, at least every two minutes.",
-            remedy: "Create what the message names, or remove the reference to it from the spec.",
+            remedy: "Create the missing Secret, ConfigMap or volume in the pod's namespace, or remove the \
+                     reference to it from the spec.",
         }
         NO_SANDBOX "NoSandbox" {
             meaning: "The node cannot set up the pod, for example its network.",
@@ -32,7 +34,8 @@ reasons! {
         CRASHING "Crashing" {
             meaning: "A container has ended with an error.",
             next: "The node restarts it, less and less often, up to every five minutes.",
-            remedy: "Read its log with `kubectl logs --previous`; after OOMKilled, raise the memory limit.",
+            remedy: "Read the container's log with `kubectl logs --previous`. If it was OOMKilled, raise its \
+                     memory limit.",
         }
         STARTING "Starting" {
             meaning: "The node pulls the image, or the container runs and is not Ready yet.",
@@ -41,14 +44,15 @@ reasons! {
         }
         NODE_SILENT "NodeSilent" {
             meaning: "The node has stopped reporting on the pod.",
-            next: "A pod without data moves to another node. One with data waits for its node.",
-            remedy: "Bring the node back. If it is lost, power it off and delete the Node.",
+            next: "A pod without data moves to another node. A pod that holds data waits for its node.",
+            remedy: "Bring the node back. If it is lost, power it off and delete the Node. Read \"A node is \
+                     down\" in docs/management-nodes.md first, because that can erase data.",
         }
         NOT_CREATED "NotCreated" {
             meaning: "The API server refuses to create the pod.",
             next: "Kubernetes tries again, less and less often.",
-            remedy: "Remove the cause that the message names, such as an exceeded quota or a policy of the \
-                     namespace.",
+            remedy: "Allow the pod in the namespace's quota, Pod Security level or admission policy. See \
+                     \"Pod Security and quotas\" in docs/customising.md.",
         }
     }
 

@@ -17,20 +17,20 @@ reasons! {
             remedy: "",
         }
         NOT_CLEAN "NotClean" {
-            meaning: "The host is not known to be clean.",
-            next: "No RemoteMachine gets it.",
+            meaning: "The host may still have k0s or data from an earlier RemoteMachine.",
+            next: "No RemoteMachine can reserve the host.",
             remedy: "Clean the host, then set the annotation k0smotron.io/mark-clean: \"true\".",
         }
         ADDRESS_IN_USE "AddressInUse" {
             meaning: "A RemoteMachine without a reservation, or another PooledRemoteMachine, has the same \
                       address and port.",
             next: "No RemoteMachine gets the host through this object while the other one exists.",
-            remedy: "Correct the address, or delete one of the two objects.",
+            remedy: "Correct spec.machine.address, or delete one of the two objects.",
         }
         INVALID_SPEC "InvalidSpec" {
             meaning: "The spec has errors.",
             next: "No RemoteMachine gets the host until they are corrected.",
-            remedy: "Correct the fields that the message names.",
+            remedy: "Correct the fields that the message names. `kubectl explain` describes each field.",
         }
         UNAVAILABLE "Unavailable" {
             meaning: "The PooledRemoteMachine is paused or being deleted.",
@@ -54,22 +54,24 @@ reasons! {
         }
         CLEAN_UP_FAILED "CleanUpFailed" {
             meaning: "The last RemoteMachine of the host was deleted without a successful clean-up.",
-            next: "No RemoteMachine gets the host. If BestEffort gave up because it did not answer, it is cleaned when it does.",
+            next: "No RemoteMachine can reserve the host. If the policy BestEffort gave up because the host \
+                   did not answer, the controller wipes the host as soon as it answers again.",
             remedy: "Clean the host, for example with `sh /var/lib/k0smotron/clean-up.sh` as root, then set \
                      the annotation k0smotron.io/mark-clean: \"true\".",
         }
         BOOTSTRAP_NOT_UNDONE "BootstrapNotUndone" {
             meaning: "The host has run bootstrap data without k0s, such as kubeadm's, and no cleanUpCommands have undone that.",
             next: "The host stays in the pool, and a RemoteMachine gets it as it is if no clean one is free.",
-            remedy: "Set the annotation cluster.x-k8s.io/paused, check that the host is not reserved, and reset it. Then \
-                     set the annotation k0smotron.io/mark-clean: \"true\" and end the pause. Add \
-                     spec.machine.cleanUpCommands for the next time.",
+            remedy: "Pause the PooledRemoteMachine with the annotation cluster.x-k8s.io/paused, check that \
+                     it is not reserved, and reset the host. Then set the annotation \
+                     k0smotron.io/mark-clean: \"true\" and remove the pause annotation. To automate the \
+                     reset, set spec.machine.cleanUpCommands.",
         }
         UNVERIFIED "Unverified" {
             meaning: "No clean-up has failed, but k0s may still be on the host; the message tells why.",
-            next: "No RemoteMachine gets the host.",
-            remedy: "Make sure that the host is clean, then set the annotation k0smotron.io/mark-clean: \
-                     \"true\".",
+            next: "No RemoteMachine can reserve the host.",
+            remedy: "Make sure that k0s and its data are gone from the host, then set the annotation \
+                     k0smotron.io/mark-clean: \"true\".",
         }
     }
 

@@ -28,12 +28,15 @@ reasons! {
             remedy: "",
         }
         ENDPOINT_IGNORED "EndpointIgnored" {
-            meaning: "The Cluster has another address, because Cluster API copies this one only once.",
+            meaning: "The Cluster's spec.controlPlaneEndpoint differs from the RemoteCluster's, because \
+                      Cluster API copies that field only once.",
             next: "The Cluster's address is used.",
-            remedy: "Give both objects the same spec.controlPlaneEndpoint.",
+            remedy: "Give the Cluster and the RemoteCluster the same spec.controlPlaneEndpoint. To change \
+                     the address of a running cluster, follow \"Moving to another endpoint\" in \
+                     docs/endpoint.md.",
         }
         ENDPOINT_MISSING "EndpointMissing" {
-            meaning: "The address is not known, and nothing but the user can set it.",
+            meaning: "The control plane's address is not set, and k0smotron cannot choose one.",
             next: "The controller waits for it.",
             remedy: "Set spec.controlPlaneEndpoint of the RemoteCluster or of the Cluster.",
         }
@@ -42,8 +45,9 @@ reasons! {
     events {
         ADDRESS_IN_RANGE "AddressInRange" {
             meaning: "A host has an address inside the pod or Service range.",
-            next: "Nothing is held back, but nodes may lose their route to that address.",
-            remedy: "Use another address, or create the Cluster with other ranges.",
+            next: "No operation is blocked, but nodes may lose their route to that address.",
+            remedy: "Use an address outside those ranges, or create the Cluster with other ranges in \
+                     spec.clusterNetwork.",
         }
     }
 }

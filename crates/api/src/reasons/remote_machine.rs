@@ -30,7 +30,8 @@ reasons! {
         WAITING_FOR_INFRASTRUCTURE "WaitingForInfrastructure" {
             meaning: "The infrastructure of the Cluster is not provisioned yet.",
             next: "The controller waits for it.",
-            remedy: "If that takes long, look for the cause in the conditions of the infrastructure object.",
+            remedy: "If this lasts, run `kubectl describe` on the object in the Cluster's \
+                     spec.infrastructureRef, and read its conditions.",
         }
         PROVISIONING "Provisioning" {
             meaning: "The host is being bootstrapped; the message tells how far it is.",
@@ -48,14 +49,16 @@ reasons! {
             remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts.",
         }
         MISSING_FIELDS "MissingFields" {
-            meaning: "A field is not set that is needed to reach the host.",
+            meaning: "The spec lacks a field that is needed to reach the host.",
             next: "The controller waits until it is set.",
-            remedy: "Set the field that the message names.",
+            remedy: "Set spec.address to the host's address, and spec.sshKeyRef to the Secret with its \
+                     private SSH key.",
         }
         UNSUPPORTED_FIELD "UnsupportedField" {
             meaning: "The spec has errors, or asks for something that this release does not support.",
             next: "The controller does not use the host until that is corrected.",
-            remedy: "Correct or remove the fields that the message names.",
+            remedy: "Correct or remove the fields that the message names. `kubectl explain \
+                     remotemachine.spec` describes each field.",
         }
         SSH_KEY_MISSING "SSHKeyMissing" {
             meaning: "The Secret with the private SSH key does not exist, or does not contain the key.",
@@ -65,8 +68,8 @@ reasons! {
         SSH_KEY_INVALID "SSHKeyInvalid" {
             meaning: "The private SSH key cannot be used.",
             next: "The controller reads it again every 15 seconds.",
-            remedy: "Correct the Secret that spec.sshKeyRef names; a key with a passphrase needs that under \
-                     `passphrase`.",
+            remedy: "Put a valid private key under `value` in the Secret that spec.sshKeyRef names. If the \
+                     key has a passphrase, add that under `passphrase`.",
         }
         HOST_KEYS_INVALID "HostKeysInvalid" {
             meaning: "The host keys that the spec names cannot be read.",
@@ -76,8 +79,8 @@ reasons! {
         BOOTSTRAP_SECRET_MISSING "BootstrapSecretMissing" {
             meaning: "The bootstrap data of the Machine does not exist yet.",
             next: "The controller waits for it.",
-            remedy: "If that takes long, look for the cause in the conditions of the bootstrap config of the \
-                     Machine.",
+            remedy: "If this lasts, run `kubectl describe` on the object in the Machine's \
+                     spec.bootstrap.configRef, and read its conditions.",
         }
         UNSUPPORTED_BOOTSTRAP_FORMAT "UnsupportedBootstrapFormat" {
             meaning: "The bootstrap data cannot be run over SSH, or does not suit the host's operating \
@@ -101,7 +104,7 @@ reasons! {
                      or the key.",
         }
         HOST_KEY_MISMATCH "HostKeyMismatch" {
-            meaning: "The host has another SSH host key than the known one.",
+            meaning: "The host's SSH host key differs from the known one.",
             next: "The controller sends nothing to the host, because another computer may be answering in \
                    its place.",
             remedy: "If the host was reinstalled, correct spec.hostKeys or set the annotation \
@@ -109,7 +112,7 @@ reasons! {
                      k0smotron.io/accept-new-jump-host-key.",
         }
         PRIVILEGE_DENIED "PrivilegeDenied" {
-            meaning: "The user may not do on the host what the bootstrap needs.",
+            meaning: "The SSH user lacks the privileges that the bootstrap needs on the host.",
             next: "The controller tries again after a delay that grows to five minutes.",
             remedy: "Set spec.useSudo and allow the user to run sudo without a password, or set another \
                      spec.user.",
@@ -123,17 +126,21 @@ reasons! {
             meaning: "The host belongs to another RemoteMachine, or runs k0s already.",
             next: "The controller changes nothing on the host, and looks again after a delay that grows to \
                    five minutes.",
-            remedy: "Use another host, or clean this one with the command in the message.",
+            remedy: "Use another host. If nobody needs what runs on this one, wipe it by running the command \
+                     from the message on it as root.",
         }
         WAITING_FOR_ADOPTION "WaitingForAdoption" {
             meaning: "The host runs k0s already, and the control plane has not adopted the cluster yet.",
             next: "The controller changes nothing on the host, even if the RemoteMachine is deleted.",
-            remedy: "See the condition Reconciled of the K0sControlPlane.",
+            remedy: "Read what the adoption waits for in the condition Reconciled, with `kubectl describe \
+                     k0scontrolplane NAME`.",
         }
         ADOPTION_REFUSED "AdoptionRefused" {
-            meaning: "The host to adopt has no k0s service, or has another role, CA or owner.",
+            meaning: "The host cannot be adopted, because it has no k0s service, or has a different role, CA \
+                      or owner than expected.",
             next: "The controller changes nothing on the host, and looks again later.",
-            remedy: "Correct what the message names.",
+            remedy: "Check that spec.address is a host of the cluster that you are adopting, and that its \
+                     k0s runs in the role of this Machine. See \"Describe each host\" in docs/adoption.md.",
         }
         UPLOAD_FAILED "UploadFailed" {
             meaning: "A file could not be written on the host.",
@@ -144,36 +151,41 @@ reasons! {
             meaning: "A command of the bootstrap data has failed; the message has the end of its output.",
             next: "The controller runs this command again after a delay that grows to five minutes, and then \
                    the others.",
-            remedy: "Remove the cause; the annotation k0smotron.io/retry-provision: \"true\" starts the next \
-                     attempt at once.",
+            remedy: "Fix what makes the command fail. With k0s, its full output is in \
+                     /var/log/k0smotron-bootstrap.log on the host. To retry at once, set the RemoteMachine's \
+                     annotation k0smotron.io/retry-provision: \"true\".",
         }
         TIMEOUT "Timeout" {
             meaning: "A step on the host has exceeded its time limit.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "Find out why the host is slow, or set a longer limit in spec.timeouts.",
+            remedy: "Check on the host why the step hangs, for example on a download. If it only needs more \
+                     time, raise the limit in spec.timeouts.",
         }
         JOB_FAILED "JobFailed" {
             meaning: "The Job of spec.provisionJob cannot start, cannot reach the host, or has ended without a \
                       result.",
             next: "The controller starts another Job after a delay that grows to five minutes.",
-            remedy: "Correct spec.provisionJob, or the image, credentials or policy that the message names.",
+            remedy: "Correct the Job's image, credentials or commands in spec.provisionJob, or the policy \
+                     that refuses its pod. See \"Failures\" in docs/provision-job.md.",
         }
         SENTINEL_MISSING "SentinelMissing" {
             meaning: "All commands have succeeded, but none of them has created the file that tells Cluster \
                       API of the success.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "Correct the bootstrap data: its last command must create the file that the message \
-                     names.",
+            remedy: "Make the last command of the bootstrap data create the file \
+                     /run/cluster-api/bootstrap-success.complete.",
         }
         CLEAN_UP_FAILED "CleanUpFailed" {
-            meaning: "What an earlier bootstrap has left on the host could not be removed.",
+            meaning: "The leftovers of an earlier bootstrap could not be removed from the host.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "Remove the cause that the message names.",
+            remedy: "Log in to the host, and fix what makes the cleanup fail. See \"Cleanup\" in \
+                     docs/remote-machines.md.",
         }
         INTERNAL_ERROR "InternalError" {
-            meaning: "Something has failed that should not fail.",
+            meaning: "The controller has met an unexpected error, which is probably a bug in k0smotron.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "If it goes on, report the defect together with the message.",
+            remedy: "If this lasts, report the bug, with the output of `kubectl k0smotron support-bundle \
+                     CLUSTER`.",
         }
     }
 
@@ -193,8 +205,9 @@ reasons! {
         CLEAN_UP_FAILED "CleanUpFailed" {
             meaning: "The host could not be cleaned.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "Remove the cause, or set the annotation k0smotron.io/skip-clean-up: \"true\" to leave \
-                     the host as it is.",
+            remedy: "Make the host reachable, or fix the command that fails on it. To finish the deletion \
+                     and leave k0s on the host, set the RemoteMachine's annotation \
+                     k0smotron.io/skip-clean-up: \"true\".",
         }
     }
 
@@ -202,9 +215,12 @@ reasons! {
         tells: "Whether the SSH keys allow the cleanup. Present only while that fails.",
 
         LOCKED_OUT "LockedOut" {
-            meaning: "The SSH key or the host keys make the cleanup fail.",
-            next: "A deleted Secret is released, unless its namespace is being deleted.",
-            remedy: "Correct the key that the condition Deleting names.",
+            meaning: "The cleanup cannot log in to the host, because the SSH key or the known host keys are \
+                      missing, wrong or refused.",
+            next: "If the Secret with the key has been deleted, the controller removes its finalizer from \
+                   that Secret, unless the namespace is being deleted.",
+            remedy: "Correct the Secret that spec.sshKeyRef names, or the host keys in spec.hostKeys or \
+                     spec.hostKeysRef. The condition Deleting says which key fails.",
         }
         NOT_REJECTED "NotRejected" {
             meaning: "The cleanup fails for another cause.",
@@ -254,7 +270,9 @@ reasons! {
         K0S_FAILING "K0sFailing" {
             meaning: "The k0s service is not running, or has just crashed; the message has its last error.",
             next: "The controller looks again, at most 15 minutes later, until the Machine is healthy.",
-            remedy: "Remove the cause on the host, or correct the bootstrap config and replace the Machine.",
+            remedy: "Read the log on the host with `journalctl -u k0sworker` or `journalctl -u \
+                     k0scontroller`. Repair the host, or correct the bootstrap config and replace the \
+                     Machine.",
         }
     }
 
@@ -307,8 +325,9 @@ reasons! {
         CLEAN_UP_FAILED "CleanUpFailed" {
             meaning: "The host could not be cleaned, although it was tried many times.",
             next: "The controller tries again every five minutes, and repeats this event about once an hour.",
-            remedy: "Remove the cause, or set the annotation k0smotron.io/skip-clean-up: \"true\" to leave \
-                     the host as it is.",
+            remedy: "Make the host reachable, or fix the command that fails on it. To finish the deletion \
+                     and leave k0s on the host, set the RemoteMachine's annotation \
+                     k0smotron.io/skip-clean-up: \"true\".",
         }
         RELEASED "Released" {
             meaning: "The RemoteMachine is deleted, and nothing has to be done on its host.",

@@ -14,7 +14,8 @@ reasons! {
         WAITING "Waiting" {
             meaning: "The database does not run yet, or other Snapshots are being taken.",
             next: "The controller starts a Job as soon as it can.",
-            remedy: "If that takes long, remove the cause that the message names.",
+            remedy: "If this lasts, check that the database is running with `kubectl k0smotron describe \
+                     CLUSTER`. If many Snapshots are queued, raise the manager's --snapshot-concurrency.",
         }
         TAKING "Taking" {
             meaning: "A Job copies, encrypts and uploads the database.",
@@ -39,12 +40,14 @@ reasons! {
         UNSUPPORTED_STORAGE "UnsupportedStorage" {
             meaning: "The storage of this control plane cannot be backed up.",
             next: "No snapshot is taken.",
-            remedy: "Back it up in the way that the message names.",
+            remedy: "Back up the database by other means. \"What can be backed up\" in docs/backup.md names \
+                     one for each kind of storage.",
         }
         NO_KUBELET "NoKubelet" {
             meaning: "The controllers have no kubelet, so no Job can read their database.",
             next: "No snapshot is taken.",
-            remedy: "Open etcd's client port as the message says, or add --enable-worker to the arguments of the controllers.",
+            remedy: "Add --enable-worker to spec.k0sConfigSpec.args, or open etcd's client port as \
+                     \"Controllers without a kubelet\" in docs/backup.md describes.",
         }
         DATABASE_UNAVAILABLE "DatabaseUnavailable" {
             meaning: "The cluster is hibernated or being restored, or its database did not start in time.",
@@ -52,19 +55,24 @@ reasons! {
             remedy: "Create a new Snapshot when the cluster runs.",
         }
         SECRET_UNUSABLE "SecretUnusable" {
-            meaning: "A Secret with the credentials of the store, the identity, a CA or the keyring is missing or malformed.",
+            meaning: "A Secret that backups need is missing or malformed: the bucket's credentials, the \
+                      backup key, a CA or the encryption keys.",
             next: "No Snapshot succeeds until that is corrected, and one that has failed is not tried again.",
-            remedy: "Correct the Secret that the message names. Without a schedule, then run `kubectl k0smotron backup`.",
+            remedy: "Restore or correct that Secret, as \"Setup\" in docs/backup.md describes. If there is \
+                     no schedule, then run `kubectl k0smotron backup`.",
         }
         ROLE_UNAVAILABLE "RoleUnavailable" {
-            meaning: "The store's Secret names a role, and the manager gets no session for it from the STS.",
+            meaning: "The bucket's Secret names a role, and the security token service (STS) gives the \
+                      manager no credentials for it.",
             next: "The manager tries the role again. A Snapshot that has failed stays so; a schedule creates another one.",
-            remedy: "Remove the cause that the message names. After a failed Snapshot without a schedule, run `kubectl k0smotron backup`.",
+            remedy: "Check the role and its trust policy against docs/web-identity.md. If a Snapshot has \
+                     failed and there is no schedule, then run `kubectl k0smotron backup`.",
         }
         JOB_FAILED "JobFailed" {
             meaning: "The database could not be copied, uploaded or read back.",
             next: "This Snapshot is not tried again; a schedule creates another one.",
-            remedy: "Remove the cause that the message names, and create a new Snapshot.",
+            remedy: "Fix the Job's error, which the message quotes, and then run `kubectl k0smotron backup`. \
+                     For errors from the bucket, see docs/stores.md.",
         }
     }
 
@@ -88,19 +96,23 @@ reasons! {
             remedy: "Without a schedule, run `kubectl k0smotron backup`.",
         }
         NOT_RESTORABLE "NotRestorable" {
-            meaning: "The identity or a Secret that the latest Snapshot needs is gone.",
+            meaning: "The latest Snapshot could not be restored now, because its backup key or a Secret that \
+                      it needs is gone.",
             next: "With a schedule, a new Snapshot is taken at once.",
-            remedy: "Put back what the message names.",
+            remedy: "Restore the missing key or Secret. If you have no copy, see \"The backup key is lost\" \
+                     in docs/lost.md.",
         }
         OVERDUE "Overdue" {
             meaning: "A scheduled Snapshot is more than an hour late.",
             next: "It is taken as soon as the cluster is available.",
-            remedy: "Check the condition Available, and the Snapshots that are not Ready.",
+            remedy: "Check that the cluster is Available, and look for unfinished Snapshots with `kubectl \
+                     get snapshots.k0smotron.io`.",
         }
         SNAPSHOTS_UNAVAILABLE "SnapshotsUnavailable" {
             meaning: "The manager cannot watch Snapshots, or Jobs in the hosting cluster.",
             next: "No snapshot is taken until it can.",
-            remedy: "Install the CRDs and roles of this release, and in a hosting cluster install/hosting-roles.yaml.",
+            remedy: "Install the CRDs and roles of this release. In a hosting cluster, apply \
+                     install/hosting-roles.yaml.",
         }
     }
 
@@ -108,7 +120,8 @@ reasons! {
         NOT_DELETED "NotDeleted" {
             meaning: "Retention could not delete the files of this Snapshot.",
             next: "The controller tries again after the next successful Snapshot.",
-            remedy: "Remove the cause that the message names.",
+            remedy: "Check that the bucket is reachable and that its credentials may delete objects. See \
+                     \"Permissions\" in docs/stores.md.",
         }
     }
 }

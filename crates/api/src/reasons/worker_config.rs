@@ -35,32 +35,37 @@ reasons! {
         WAITING_FOR_INFRASTRUCTURE "WaitingForInfrastructure" {
             meaning: "The infrastructure of the Cluster is not provisioned yet.",
             next: "The controller waits for it.",
-            remedy: "If that takes long, look for the cause in the conditions of the infrastructure object.",
+            remedy: "If this lasts, run `kubectl describe` on the object in the Cluster's \
+                     spec.infrastructureRef, and read its conditions.",
         }
         WAITING_FOR_ENDPOINT "WaitingForEndpoint" {
             meaning: "The Cluster has no spec.controlPlaneEndpoint yet.",
             next: "The controller waits for it.",
-            remedy: "If that takes long, look for the cause in the conditions of the control plane.",
+            remedy: "If this lasts, find out what the control plane waits for with `kubectl k0smotron \
+                     describe CLUSTER`.",
         }
         WAITING_FOR_CONTROL_PLANE_INITIALIZATION "WaitingForControlPlaneInitialization" {
             meaning: "The control plane does not accept requests yet.",
             next: "The controller waits until it does.",
-            remedy: "If that takes long, look for the cause in the conditions of the control plane.",
+            remedy: "If this lasts, find out what the control plane waits for with `kubectl k0smotron \
+                     describe CLUSTER`.",
         }
         HIBERNATED "Hibernated" {
             meaning: "The control plane of the Cluster is hibernated.",
-            next: "The controller makes the data when it is awake.",
+            next: "The controller creates the bootstrap data when the control plane is running again.",
             remedy: "Set spec.hibernate of the control plane to false.",
         }
         WAITING_FOR_CA "WaitingForCA" {
             meaning: "The Secret with the CA of the Cluster does not exist, or has no certificate.",
             next: "The controller looks again every 15 seconds.",
-            remedy: "If you provide the CA yourself, create the Secret that the message names.",
+            remedy: "If you provide the CA yourself, create its Secret with the certificate as tls.crt. \
+                     Otherwise, read the control plane's condition CertificatesAvailable.",
         }
         WAITING_FOR_CONTENT "WaitingForContent" {
             meaning: "Secrets or ConfigMaps that the spec refers to do not exist, or lack a key.",
             next: "The controller looks again every 15 seconds.",
-            remedy: "Create what the message names.",
+            remedy: "Create the missing Secret, ConfigMap or key in the config's namespace, or correct the \
+                     reference to it.",
         }
         CONTENT_TOO_LARGE "ContentTooLarge" {
             meaning: "The content that the spec refers to exceeds the 1 MiB that a Secret can hold.",
@@ -70,8 +75,8 @@ reasons! {
         WORKLOAD_CLUSTER_UNREACHABLE "WorkloadClusterUnreachable" {
             meaning: "The workload cluster does not answer, so no join token can be created.",
             next: "The controller asks it again every 15 seconds.",
-            remedy: "If that goes on, remove the cause that the message names, or look at the conditions of \
-                     the control plane.",
+            remedy: "If this lasts, find out why the API is down with `kubectl k0smotron describe CLUSTER`. \
+                     If the API is up, check the network between the manager and the API.",
         }
         WAITING_FOR_WORKER_CONFIGURATION "WaitingForWorkerConfiguration" {
             meaning: "The workload cluster has no configuration for workers yet, because k0s has just \
@@ -118,8 +123,10 @@ reasons! {
         }
         ENDPOINT_CHANGED "EndpointChanged" {
             meaning: "The token of a worker leads to a former endpoint of the Cluster, and the worker has not joined.",
-            next: "The data stays as it is, so the host joins only if that address works.",
-            remedy: "Replace the Machine. For a MachinePool, have the data made again, as the message says.",
+            next: "The bootstrap data is not updated, so the host joins only if the previous address still \
+                   works.",
+            remedy: "Replace the Machine. For a MachinePool, annotate the Secret of the bootstrap data with \
+                     k0smotron.io/bootstrap-inputs=outdated, so that the data is generated again.",
         }
     }
 
@@ -127,12 +134,13 @@ reasons! {
         tells: "Exists only while a worker's config or kubelet has another version than its Machine or MachinePool.",
 
         CONFIG_DIFFERS "ConfigDiffers" {
-            meaning: "The config names another k0s than the Machine, and takes precedence.",
+            meaning: "The config's spec.version differs from the Machine's version, and takes precedence.",
             next: "The host gets the version of the config.",
             remedy: "Remove version from the config's template, and replace the Machine.",
         }
         KUBELET_DIFFERS "KubeletDiffers" {
-            meaning: "The host runs another k0s than its Machine names, such as a pre-installed one.",
+            meaning: "The host runs a different k0s version than its Machine specifies, such as a \
+                      pre-installed one.",
             next: "Cluster API counts the Machine as not up to date, and refuses to upgrade a topology.",
             remedy: "Install the Machine's version on the host, or replace the Machine.",
         }
@@ -147,7 +155,8 @@ reasons! {
         OLD_DROP_IN "OldDropIn" {
             meaning: "The field files has a drop-in for containerd 1.",
             next: "From 1.36 on, k0s does not start with it.",
-            remedy: "Rewrite it for containerd 2 in the same edit that raises the version to 1.36.",
+            remedy: "Rewrite the drop-in for containerd 2, in the same edit that raises the k0s version to \
+                     1.36.",
         }
         DATA_SECRET_CREATED "DataSecretCreated" {
             meaning: "The bootstrap data exists now, or that of a MachinePool was replaced.",
@@ -167,17 +176,20 @@ reasons! {
         LABEL_REFUSED "LabelRefused" {
             meaning: "The field args gives the kubelet a label that it may not set, or a malformed one.",
             next: "The kubelet exits, so no Node appears.",
-            remedy: "Move a role to the labels of the Machine, or correct the label. Then replace the Machine.",
+            remedy: "Correct the label in spec.args, or move a node-role label to the Machine's labels, from \
+                     which Cluster API copies it to the Node. Then replace the Machine.",
         }
         USER_DATA_INVALID "UserDataInvalid" {
             meaning: "The cloud-config in customUserDataRef is not YAML that the host can read.",
             next: "A host with cloud-init skips it, and a RemoteMachine refuses the bootstrap data.",
-            remedy: "Correct the line that the message names, and replace the Machine.",
+            remedy: "Correct the YAML in the Secret or ConfigMap that customUserDataRef names, and replace \
+                     the Machine.",
         }
         USER_DATA_TOO_LARGE "UserDataTooLarge" {
             meaning: "The bootstrap data exceeds 16 KiB, and the AWS provider passes it to EC2 as it is.",
             next: "EC2 refuses the instance or the launch template.",
-            remedy: "Follow the message. For a Machine with cloud-config, set uncompressedUserData to false.",
+            remedy: "For a Machine with cloud-config, set uncompressedUserData to false in the \
+                     AWSMachineTemplate. For other cases, see \"Size\" in docs/bootstrap-data.md.",
         }
         NODE_ADDRESS_MISSING "NodeAddressMissing" {
             meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",

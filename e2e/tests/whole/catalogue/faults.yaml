@@ -230,7 +230,7 @@
     cause: |
       add_worker 'files: [{path: /etc/motd, contentFrom: {secretRef: {name: greeting, key: text}}}]'
     names: greeting
-    advises: Create what the message names
+    advises: Create the missing Secret
     remedy: kubectl create secret generic greeting --from-literal text=welcome
     afterwards: remove_worker
   - name: role-label

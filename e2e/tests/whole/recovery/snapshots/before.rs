@@ -127,7 +127,7 @@ async fn the_upgrade_waits(run: &TestRun, store: &Store, tenant: &Tenant<'_>, ne
     set_version(run, next).await?;
     run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "RollingOut", "RollingOut", &["has failed", &skip])
         .await?;
-    PlugIn::of_administrator(run).explains(SHOP, "waits for another Snapshot", "Remove the cause").await?;
+    PlugIn::of_administrator(run).explains(SHOP, "waits for another Snapshot", "Fix the backup").await?;
     ask(run, &["delete", "pod", "kmc-shop-0"]).await?;
     tenant.finds_all_again_except(MADE_AGAIN, "the loss of a pod while the upgrade waits").await?;
     until_it_runs(run, &run.bed.k0s).await?;
