@@ -37,7 +37,8 @@ impl Layers {
         let imported = code.split(self.root).skip(1).flat_map(heads);
         let mut found: Vec<_> =
             imported.filter(|head| self.layer(head).is_none_or(|other| other > own)).collect();
-        found.extend(["async ", ".await"].into_iter().filter(|word| own < self.pure && code.contains(word)));
+        // Nothing can be awaited without this keyword.
+        found.extend((own < self.pure && code.contains("async ")).then_some("async "));
         found.into_iter().map(str::to_owned).collect()
     }
 }

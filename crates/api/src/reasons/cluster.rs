@@ -381,8 +381,8 @@ reasons! {
             meaning: "The cluster cannot go from the running version to the one in the spec, or its Nodes \
                       are too old or have not been checked yet.",
             next: "The controller leaves the pods as they are until the upgrade is possible.",
-            remedy: "Set spec.version to at most one minor version above the running one, and upgrade Nodes \
-                     that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
+            remedy: "Go up one minor version at a time, in spec.version for k0s and in spec.storage.etcd.image \
+                     for etcd. Upgrade Nodes that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
         }
     }
 
@@ -738,9 +738,8 @@ reasons! {
         REFUSED "Refused" {
             meaning: "The Snapshot cannot be restored into this cluster. No data was changed.",
             next: "The controller keeps trying, and starts a confirmed restore as soon as the cause is gone.",
-            remedy: "Fix the error in the message, or name another Snapshot in spec.restore.snapshot. If you \
-                     no longer want the restore, remove the annotation k0smotron.io/reinitialize and \
-                     spec.restore.",
+            remedy: "Remove the cause that the message names. If you no longer want the restore, remove the \
+                     annotation k0smotron.io/reinitialize and spec.restore.",
         }
         CHECKING "Checking" {
             meaning: "A Job restores the Snapshot into scratch space.",

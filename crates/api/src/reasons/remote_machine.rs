@@ -114,8 +114,8 @@ reasons! {
         PRIVILEGE_DENIED "PrivilegeDenied" {
             meaning: "The SSH user lacks the privileges that the bootstrap needs on the host.",
             next: "The controller tries again after a delay that grows to five minutes.",
-            remedy: "Set spec.useSudo and allow the user to run sudo without a password, or set another \
-                     spec.user.",
+            remedy: "Install sudo on the host, let the user run it without a password, and set spec.useSudo. \
+                     Or set spec.user to root.",
         }
         HOST_BUSY "HostBusy" {
             meaning: "Another manager or another RemoteMachine is working on the host.",
@@ -126,8 +126,8 @@ reasons! {
             meaning: "The host belongs to another RemoteMachine, or runs k0s already.",
             next: "The controller changes nothing on the host, and looks again after a delay that grows to \
                    five minutes.",
-            remedy: "Use another host. If nobody needs what runs on this one, wipe it by running the command \
-                     from the message on it as root.",
+            remedy: "Use another host. If the message offers a command that wipes the host, run it there as \
+                     root only when nobody needs what runs on it.",
         }
         WAITING_FOR_ADOPTION "WaitingForAdoption" {
             meaning: "The host runs k0s already, and the control plane has not adopted the cluster yet.",

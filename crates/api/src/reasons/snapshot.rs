@@ -71,8 +71,8 @@ reasons! {
         JOB_FAILED "JobFailed" {
             meaning: "The database could not be copied, uploaded or read back.",
             next: "This Snapshot is not tried again; a schedule creates another one.",
-            remedy: "Fix the Job's error, which the message quotes, and then run `kubectl k0smotron backup`. \
-                     For errors from the bucket, see docs/stores.md.",
+            remedy: "Remove the cause of the Job's failure, and then run `kubectl k0smotron backup`. For errors \
+                     from the bucket, see docs/stores.md.",
         }
     }
 

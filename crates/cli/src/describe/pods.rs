@@ -69,7 +69,7 @@ fn image_remedy(container: &Value) -> &'static str {
         "etcd" => "Set spec.storage.etcd.image to an image that the nodes can pull, or remove that field.",
         "controller" | "worker" => reasons::IMAGE_NOT_PULLED.remedy,
         _ => {
-            "Correct the image that the message names, where the spec sets it: in spec.monitoring, a podTemplate or a patch."
+            "Correct this container's image where the spec sets it: in spec.monitoring, a podTemplate or a patch."
         }
     }
 }

@@ -89,13 +89,13 @@ pub async fn the_worker_is_ready(run: &TestRun) -> Result<()> {
     Ok(())
 }
 
-/// H-147. Velero adds the PVCs of the pods that it saves, so etcd's pod must not be what brings its PVC along.
+/// H-147. Velero adds the PVCs of the pods that it saves, so pods are left out, as they are in a hibernated cluster.
 pub async fn a_backup_by_label_has_the_volumes(run: &TestRun) -> Result<()> {
     let store = Store::start(run).await?;
     store.server.create_bucket(velero::BUCKET)?;
     let commands = format!(
         "name={REMOTE}-$RANDOM
-velero backup create $name --selector cluster.x-k8s.io/cluster-name={REMOTE} --snapshot-volumes=false --wait
+velero backup create $name --selector cluster.x-k8s.io/cluster-name={REMOTE} --exclude-resources pods --snapshot-volumes=false --wait
 kubectl wait backups.velero.io/$name --namespace velero --for 'jsonpath={{.status.phase}}=Completed'
 velero backup download $name --output backup.tar.gz --force
 tar -tzf backup.tar.gz >saved
