@@ -126,8 +126,8 @@ reasons! {
             meaning: "The host belongs to another RemoteMachine, or runs k0s already.",
             next: "The controller changes nothing on the host, and looks again after a delay that grows to \
                    five minutes.",
-            remedy: "Use another host. If the message offers a command that wipes the host, run it there as \
-                     root only when nobody needs what runs on it.",
+            remedy: "Delete the Machine to have it replaced, or use another host. If the message offers a \
+                     command that wipes the host, run it there as root only when nobody needs what runs on it.",
         }
         WAITING_FOR_ADOPTION "WaitingForAdoption" {
             meaning: "The host runs k0s already, and the control plane has not adopted the cluster yet.",

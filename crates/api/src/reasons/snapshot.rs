@@ -40,8 +40,8 @@ reasons! {
         UNSUPPORTED_STORAGE "UnsupportedStorage" {
             meaning: "The storage of this control plane cannot be backed up.",
             next: "No snapshot is taken.",
-            remedy: "Back up the database by other means. \"What can be backed up\" in docs/backup.md names \
-                     one for each kind of storage.",
+            remedy: "Keep sqlite on a PVC, or back up the database by other means. \"What can be backed up\" in \
+                     docs/backup.md names one for each kind of storage.",
         }
         NO_KUBELET "NoKubelet" {
             meaning: "The controllers have no kubelet, so no Job can read their database.",

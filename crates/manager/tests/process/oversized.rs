@@ -71,8 +71,8 @@ async fn stranger_learns_nothing(bed: &Bed, port: u16) -> Result<()> {
     let review =
         json!({"request": {"uid": "1", "namespace": TENANT, "requestKind": version, "object": cluster}});
     let (url, review) = (format!("https://127.0.0.1:{port}"), review.to_string());
-    let post = || ask(&url, None, "POST", "/validate-k0smotron-io-v1beta2-cluster", &review, None);
-    let without_snapshots = post().await?;
+    let send_review = || ask(&url, None, "POST", "/validate-k0smotron-io-v1beta2-cluster", &review, None);
+    let without_snapshots = send_review().await?;
     assert_eq!(without_snapshots.status, 200, "{}", without_snapshots.body);
 
     let stored = Path::new("../snapshot/tests/buckets/format-1/5146e430/etcd.yaml");
@@ -82,6 +82,6 @@ async fn stranger_learns_nothing(bed: &Bed, port: u16) -> Result<()> {
         snapshot["spec"]["stored"]["takenAt"] = json!(format!("2026-06-0{day}T00:00:00Z"));
         bed.apply(snapshot).await?;
     }
-    assert_eq!(post().await?.body, without_snapshots.body);
+    assert_eq!(send_review().await?.body, without_snapshots.body);
     Ok(())
 }

@@ -112,7 +112,7 @@ pub async fn the_plug_in_finds_only_our_managers(run: &TestRun) -> Result<()> {
         "rm -f bundle.tar.gz
 kubectl k0smotron support-bundle {REMOTE} --file bundle.tar.gz
 tar -tzf bundle.tar.gz >bundled
-grep logs/{NAMESPACE}/k0smotron-controller-manager-control-plane bundled
+grep logs/k0smotron-controller-manager-control-plane bundled
 if grep capi-controller-manager bundled; then exit 1; fi"
     );
     shell(run, &commands).await
