@@ -6,6 +6,9 @@
 {{- with .Values.global.registry -}}
 {{ . }}/capi/cluster-api-provider-k0sproject-k0smotron-components
 {{- else -}}
+{{- if regexMatch "[^:/]/[^/]*[:@][^/]*$" .Values.components }}
+{{- fail "components has a tag or a digest; remove it, and give the tag as version" }}
+{{- end -}}
 {{ trimPrefix "oci://" .Values.components | required "components is empty; set it to the repository to which you have pushed k0smotron-components.tar.gz" }}
 {{- end }}
 {{- end }}

@@ -6,6 +6,10 @@ kind: {{ $kind }}Provider
 metadata:
   name: {{ $.Values.name | quote }}
   namespace: {{ $.Release.Namespace | quote }}
+  {{- if $.Values.configSecret.create }}
+  {{- /* The operator compares the Secret only when a provider object changes, unless it has --watch-configsecret. */}}
+  annotations: {checksum/config: {{ toJson $.Values.config | sha256sum | quote }}}
+  {{- end }}
 spec:
   version: {{ include "providers.version" $ | quote }}
   fetchConfig:

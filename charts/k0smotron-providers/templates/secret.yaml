@@ -8,4 +8,6 @@ data:
   {{- range $variable, $value := .Values.config }}
   {{ $variable | quote }}: {{ toString $value | b64enc | quote }}
   {{- end }}
+{{- else if .Values.config }}
+{{- fail "config would have no effect; set configSecret.create and configSecret.name, or put the variables into your own Secret" }}
 {{- end }}

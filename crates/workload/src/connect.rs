@@ -60,8 +60,9 @@ pub(crate) fn bounded(
     config.read_timeout = Some(silence);
     config.reset_reader_on_write = true;
     let builder = reconcile::connection::builder(config);
-    let builder = builder
-        .map_err(|_| KubeconfigError::Unusable("its certificates or keys cannot be used".to_owned()))?;
+    let builder = builder.map_err(|_| {
+        KubeconfigError::Unusable("its certificates, keys or token cannot be used".to_owned())
+    })?;
     Ok(builder.with_layer(fence).with_layer(&Bounded(largest)).build())
 }
 

@@ -120,6 +120,15 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_token_with_a_line_break_is_an_error_that_does_not_quote_it() {
+        for token in [r#""hunter2\n""#, r#""hunter2\r""#, r#""hunter\02""#] {
+            let config = config(with("", &format!("token: {token}")).as_bytes()).await.unwrap();
+            let error = reconcile::connection::builder(config).err().unwrap().to_string();
+            assert!(error.contains("line break") && !error.contains("hunter"), "{error}");
+        }
+    }
+
+    #[tokio::test]
     async fn an_error_never_quotes_the_kubeconfig() {
         let error = config(b"users: [{name: u, user: {token: hunter2}").await.unwrap_err();
         assert!(!format!("{error} {error:?}").contains("hunter2"));

@@ -78,6 +78,8 @@ impl Rank {
         match BY_REASON.iter().find(|(_, reasons)| reasons.contains(&reason)) {
             Some((rank, _)) => *rank,
             None if reason == "K0sFailing" && NO_ANSWER.iter().any(|it| why.contains(it)) => Self::Symptom,
+            // A Service that does not exist yet needs no load balancer. Whatever holds it back has a finding of its own.
+            None if reason == "WaitingForAddress" && why.ends_with("is being created") => Self::Progress,
             None if needs_user => Self::Cause,
             None => Self::Progress,
         }

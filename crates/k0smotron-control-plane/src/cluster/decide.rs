@@ -303,8 +303,9 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
         let message = format!(
             "PVCs of a deleted cluster of this name exist, and may hold the only copy of its data: {}; give \
              this cluster another name, or delete the PVCs if nobody needs that data. To reuse them \
-             instead, set the annotation k0smotron.io/reuse-volumes: \"true\"",
-            former.join(", ")
+             instead, set the annotation k0smotron.io/reuse-volumes: \"true\" on k0smotron.io Cluster {}",
+            former.join(", "),
+            seen.origin.name
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }

@@ -9,7 +9,7 @@ mod pinned;
 use std::cell::Cell;
 use std::sync::Arc;
 
-use http::{Request, Response};
+use http::{HeaderValue, Request, Response};
 use kube::Config;
 use kube::client::{Body, ClientBuilder, DynBody};
 use rustls::crypto::aws_lc_rs::default_provider;
@@ -17,6 +17,7 @@ use rustls::crypto::{CryptoProvider, KeyProvider};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::{Signer, SigningKey};
 use rustls::{SignatureAlgorithm, SignatureScheme};
+use secrecy::ExposeSecret as _;
 use tower::util::BoxService;
 use tower::{BoxError, ServiceExt as _};
 
@@ -37,7 +38,19 @@ pub fn install_crypto() {
 
 /// A client for these settings, to which layers can be added.
 pub fn builder(mut config: Config) -> kube::Result<Builder> {
-    let Some(token) = TokenFile::take(&mut config.auth_info) else { return with_any_version(config) };
+    let Some(token) = TokenFile::take(&mut config.auth_info) else {
+        // The client library would panic.
+        if config
+            .auth_info
+            .token
+            .as_ref()
+            .is_some_and(|it| HeaderValue::from_str(it.expose_secret()).is_err())
+        {
+            let cause = "the token contains a line break or another control character; remove that character";
+            return Err(kube::Error::Service(cause.into()));
+        }
+        return with_any_version(config);
+    };
     Ok(with_any_version(config)?.with_layer(&tower::layer::layer_fn(|service: Service| {
         let mut token = token.clone();
         service.map_request(move |request| token.authorize(request)).boxed()

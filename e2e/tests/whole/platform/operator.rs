@@ -20,7 +20,7 @@ use crate::support::{
 };
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-const STEPS: &str = "operator,core,install,create,upgrade,delete,uninstall,provider-chart,helm,backup,plug-in,way-back,helm-uninstall";
+const STEPS: &str = "operator,core,install,create,upgrade,delete,uninstall,provider-chart,variables,helm,backup,plug-in,way-back,helm-uninstall";
 const IMAGE: &str = "testbed.local/cluster-api-operator:1";
 /// The core provider comes from a ConfigMap too, so that the operator downloads nothing.
 const CORE_FILES: &str = "gzip <core-components.yaml >components
@@ -45,6 +45,7 @@ pub async fn installs_and_upgrades_the_providers(run: &TestRun) -> Result<()> {
         "delete" => run.delete(CAPI_CLUSTER, SHOP).await,
         "uninstall" => remove_the_providers(run).await,
         "provider-chart" => k0rdent::the_chart_installs_the_providers(shared).await,
+        "variables" => k0rdent::a_changed_variable_reaches_the_manager(shared).await,
         "helm" => k0rdent::helm_waits_for_the_cluster(shared, pool).await,
         "backup" => k0rdent::a_backup_by_label_has_the_volumes(shared).await,
         "plug-in" => k0rdent::the_plug_in_finds_only_our_managers(shared).await,

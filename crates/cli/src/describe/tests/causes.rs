@@ -72,6 +72,15 @@ fn a_hibernation_is_shown_once_without_its_symptoms() {
 }
 
 #[test]
+fn a_missing_service_does_not_hide_why_nothing_is_created() {
+    let refusal = "Reconciled False VolumesOfFormerCluster PVCs of a deleted cluster of this name exist";
+    let not_created = "ControlPlaneExposed False WaitingForAddress the Service is being created";
+    assert_eq!(reasons(&standalone(&[not_created, refusal], Vec::new())), ["VolumesOfFormerCluster"]);
+    let no_address = "ControlPlaneExposed False WaitingForAddress the load balancer has no address";
+    assert_eq!(reasons(&standalone(&[no_address, refusal], Vec::new()))[0], "WaitingForAddress");
+}
+
+#[test]
 fn a_restart_that_is_held_back_is_not_announced() {
     let held = "0 of 1 replicas are up to date; pods with the database are not restarted, because their PVCs have been deleted";
     for cause in

@@ -101,10 +101,9 @@ fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, 
         ),
     };
     let message = format!(
-        "no client is connected to {} (the tunnel server); if this lasts, check the pod of Deployment {} \
-         in the management cluster and the pods of Deployment kube-system/frpc in the workload cluster, \
-         whose nodes must also reach the endpoint {}. If the hosts cannot reach the tunnel server, correct \
-         {FIELD}.serverAddress{then}",
+        "no client is connected to {}; if this lasts, check the pod of Deployment {} here and the pods of Deployment \
+         kube-system/frpc in the workload cluster, whose nodes must also reach the endpoint {}. If the hosts cannot reach the \
+         first address, correct {FIELD}.serverAddress{then}",
         record.server.socket(),
         name(observed, SERVER),
         record.endpoint

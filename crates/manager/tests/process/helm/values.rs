@@ -63,6 +63,16 @@ fn long_run_a_wrong_value_is_named() {
             json!({"certManager": {"enabled": true, "issuerRef": {"kind": "Issuer"}}}),
             "issuerRef.name",
         ),
+        (
+            "k0smotron-providers",
+            json!({"version": "v3.0.0", "components": "r.example/c:v3.0.0"}),
+            "components",
+        ),
+        (
+            "k0smotron-providers",
+            json!({"version": "v3.0.0", "components": "http://r.example:5000/c", "config": {"A": "b"}}),
+            "configSecret.create",
+        ),
         ("k0smotron-crds", json!({"certManager": true}), "certManager"),
         ("k0smotron-crds", json!({"mode": "some"}), "standalone"),
     ] {
