@@ -370,7 +370,8 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     if !seen.followed.is_current() && known.as_ref().is_some_and(may_be_newer) {
         return None;
     }
-    (known.as_ref() != Some(&wanted)).then_some(wanted)
+    // Only a successful attempt ends the report of a failed one, even if another manager has applied the same meanwhile.
+    (known.as_ref() != Some(&wanted) || seen.push_failure(&wanted.digest).is_some()).then_some(wanted)
 }
 
 /// Rule 11. The StatefulSet is not applied during these steps, so it must be as wanted otherwise.

@@ -135,7 +135,11 @@ impl LivedIn<'_> {
             self.is_ready().await?;
             sidecars_work(run, name, self.members() > 0).await
         });
+        // The manager reminds users to back up the keyring of an external database.
+        let _reminder = (name == "postgresql").then(|| run.provokes(name, &["AddingKey"]));
         if is_released {
+            // That manager warns at once if k0s has not created its CRDs yet.
+            let _early = run.provokes(name, &["WorkloadClusterUnreachable"]);
             switch::by_the_released_manager(tenancy, starts).await?;
         } else {
             tenancy.has_no_privileges_during(&self.programs(), starts).await?;

@@ -151,10 +151,8 @@ fn generated(wanted: &Wanted<'_>) -> String {
     let way_back = restricted::after_way_back(wanted);
     let report = [REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat();
     let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
-    let (tuning, wrapper) = (tuning::lines(wanted), tuning::wrapper(wanted));
-    format!(
-        "{guard}{COPY_CAS}{remove_stale}{hold}{way_back}{chown}{tuning}{report}{exec}{wrapper}k0s \"$@\"\n"
-    )
+    let tuning = tuning::lines(wanted);
+    format!("{guard}{COPY_CAS}{remove_stale}{hold}{way_back}{chown}{tuning}{report}{exec}k0s \"$@\"\n")
 }
 
 fn limited_exec() -> String {

@@ -3,19 +3,15 @@
 use super::storage;
 use crate::cluster::model::wanted::Wanted;
 
-/// Most of an idle control plane is Go heap. k0s, the controller manager and the scheduler allocate little, so collecting
-/// early costs them almost nothing. The API server does most of the work: a lower value for it would cost more than a tenth
-/// of the CPU under load. kine and konnectivity keep Go's default, because their small heaps would be collected all the time
-/// while data passes through. k0s gives a variable with the name of a component to that component alone.
-const COLLECTOR: &str = r#"collector=
-if [ -z "${GOGC:-}${GOMEMLIMIT:-}" ]; then
-  export GOGC=40 KINE_GOGC="${KINE_GOGC:-100}" KONNECTIVITY_GOGC="${KONNECTIVITY_GOGC:-100}"
-  collector='env KUBE-APISERVER_GOGC=80'
+/// Most of an idle control plane is the Go heap of the API server. Lower values than this one save more, but cost still more
+/// CPU under load. k0s gives a variable with the name of a component to that component alone: kine and
+/// konnectivity keep Go's default, because their small heaps would be collected all the time while data passes through.
+/// The Kubernetes components cannot get values of their own, because shells drop variables with a hyphen in their name,
+/// and `k0s` in the image with shared binaries is a shell script.
+const COLLECTOR: &str = r#"if [ -z "${GOGC:-}${GOMEMLIMIT:-}" ]; then
+  export GOGC=60 KINE_GOGC="${KINE_GOGC:-100}" KONNECTIVITY_GOGC="${KONNECTIVITY_GOGC:-100}"
 fi
 "#;
-
-/// Runs k0s with the API server's setting. A shell cannot export a name with a hyphen.
-const WITH_COLLECTOR: &str = "$collector ";
 
 /// Longer than most volumes take to be provisioned and attached. Afterwards the API server reports what it cannot reach.
 const SECONDS_FOR_ETCD: u32 = 60;
@@ -27,11 +23,6 @@ pub(super) fn lines(wanted: &Wanted<'_>) -> String {
     }
     let wait = wanted.runs_etcd().then(|| wait_for_etcd(&storage::etcd_host(wanted), SECONDS_FOR_ETCD));
     wait.unwrap_or_default() + COLLECTOR
-}
-
-/// What precedes `k0s` in the command that starts it.
-pub(super) fn wrapper(wanted: &Wanted<'_>) -> &'static str {
-    if wanted.origin.is_tuned() { WITH_COLLECTOR } else { "" }
 }
 
 /// An API server that misses etcd doubles its pauses, so it may connect eight seconds after etcd has become Ready.
@@ -61,18 +52,15 @@ mod tests {
 
     #[test]
     fn h_145_the_collector_settings_of_users_win() {
-        let script = format!("{COLLECTOR}exec {WITH_COLLECTOR}env");
+        let script = format!("{COLLECTOR}exec sh -c 'printf %s \"$GOGC,$KINE_GOGC,$KONNECTIVITY_GOGC\"'");
         for (variables, expected) in [
-            (&[][..], "40,80,100,100"),
-            (&[("GOGC", "")], "40,80,100,100"),
-            (&[("KINE_GOGC", "30")], "40,80,30,100"),
-            (&[("GOGC", "25"), ("collector", "false")], "25,,,"),
-            (&[("GOMEMLIMIT", "1GiB")], ",,,"),
+            (&[][..], "60,100,100"),
+            (&[("GOGC", "")], "60,100,100"),
+            (&[("KINE_GOGC", "30")], "60,30,100"),
+            (&[("GOGC", "25")], "25,,"),
+            (&[("GOMEMLIMIT", "1GiB")], ",,"),
         ] {
-            let environment = printed(&script, variables);
-            let values = ["GOGC=", "KUBE-APISERVER_GOGC=", "KINE_GOGC=", "KONNECTIVITY_GOGC="]
-                .map(|name| environment.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default());
-            assert_eq!(values.join(","), expected, "{variables:?}");
+            assert_eq!(printed(&script, variables), expected, "{variables:?}");
         }
     }
 

@@ -102,6 +102,19 @@ fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
 }
 
 #[test]
+fn a_failed_attempt_is_repeated_even_if_the_status_has_that_configuration() {
+    let mut seen = settled(SQLITE);
+    let known = seen.known_config().unwrap();
+    let uid = known.workload_uid.unwrap();
+    seen.workload = Some(Reach::Yes(WorkloadFacts { uid, kubelets: Vec::new() }));
+    let pushes = |seen: &Observed| effects(&plan(seen)).iter().any(|effect| effect.starts_with("PushConfig"));
+    assert!(!pushes(&seen));
+    let failure = PushFailure::after(None, &known.digest, false, "404".into(), seen.now);
+    seen.push_failed = Some(PushFailure { again: seen.now, ..failure });
+    assert!(pushes(&seen));
+}
+
+#[test]
 fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is_reverted() {
     let mut seen = settled(SQLITE);
     let applied = seen.spec.k0s_config.clone();

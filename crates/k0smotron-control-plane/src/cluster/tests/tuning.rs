@@ -37,7 +37,6 @@ fn a_new_cluster_with_shared_binaries_is_tuned_from_its_first_pod_and_waits_only
         let first = reconciled(new(spec));
         assert!(first.origin.is_tuned());
         assert_eq!([COLLECTOR, WAIT].map(|it| template(&first).contains(it)), [true, waits], "{spec}");
-        assert!(template(&first).contains(r#"exec $collector k0s \"$@\""#), "{spec}");
         assert_eq!(template(&started(first.clone())), template(&first));
     }
 }
