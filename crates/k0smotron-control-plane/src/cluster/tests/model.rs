@@ -345,7 +345,10 @@ impl World {
 impl World {
     /// When nothing else happens any more, everything becomes as desired.
     fn settles(mut self) {
-        for _ in 0..250 {
+        // A deleted record forgets which volumes are retired. A learner on such a volume is given up only after ten minutes.
+        let is_outdated = |id: u64| self.members.iter().all(|member| member.0 != id);
+        let outdated = self.volumes.iter().flatten().filter(|it| it.data.is_some_and(is_outdated)).count();
+        for _ in 0..250 + 130 * outdated {
             self.reconcile(false);
             self.let_pods_run();
         }
@@ -383,6 +386,35 @@ fn a_learner_does_not_start_with_the_data_of_one_that_was_removed() {
         world.reconcile(false);
         world.let_pods_run();
     }
+    world.settles();
+}
+
+#[test]
+fn members_whose_retired_volumes_return_after_the_record_was_deleted_are_replaced_in_turn() {
+    use Incident::{DeleteRecord, LoseVolume, NodeLeaves, None as Quiet, Up};
+    let mut world = World::new(5, Vec::new());
+    let history = [
+        &[DeleteRecord, NodeLeaves(1), Quiet, Up(2), Quiet, Up(0), Quiet, Quiet, Quiet, LoseVolume(0)][..],
+        &[
+            Quiet,
+            Quiet,
+            Quiet,
+            NodeLeaves(2),
+            Quiet,
+            Quiet,
+            Up(0),
+            Quiet,
+            DeleteRecord,
+            NodeLeaves(0),
+            DeleteRecord,
+        ],
+    ];
+    for incident in history.into_iter().flatten() {
+        world.happens(incident);
+        world.reconcile(false);
+        world.let_pods_run();
+    }
+    (0..8).for_each(|ordinal| world.start_pod(ordinal));
     world.settles();
 }
 
