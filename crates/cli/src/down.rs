@@ -149,6 +149,11 @@ async fn until_workers_are_gone(management: &Management, cluster: &Value, deadli
     Ok(())
 }
 
+/// Whether an object outlives its cluster. One with an owner is about to be collected.
+fn stays(object: &Value) -> bool {
+    !is_deleting(object) && items(object, "/metadata/ownerReferences").is_empty()
+}
+
 async fn report_volumes(management: &Management, hosted: &Value) {
     // Another cluster may have taken the name by now.
     let own = format!("{}={}", api::records::CLUSTER_UID, uid(hosted));
@@ -156,13 +161,11 @@ async fn report_volumes(management: &Management, hosted: &Value) {
         Ok(claims) => claims,
         Err(error) => return output::note(&format!("Volumes may be left: {}", output::cause(&error))),
     };
-    // Those with an owner are about to be collected.
-    let kept: Vec<_> = claims
-        .iter()
-        .filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty())
-        .collect();
-    if !kept.is_empty() {
-        let spec: HostedControlPlaneSpec = serde_json::from_value(hosted["spec"].clone()).unwrap_or_default();
+    let kept: Vec<_> = claims.iter().filter(|it| stays(it)).collect();
+    let spec: HostedControlPlaneSpec = serde_json::from_value(hosted["spec"].clone()).unwrap_or_default();
+    if kept.is_empty() {
+        report_ca(management, &spec, name(hosted)).await;
+    } else {
         let (kind, ca) = (kind::<Secret>(), spec.certificate_secret(name(hosted), CertificateType::Ca));
         let secrets = tokio::try_join!(management.list(&kind, &own), management.get(&kind, &ca));
         let secrets = secrets.ok().map(|(generated, ca)| generated.into_iter().chain(ca).collect::<Vec<_>>());
@@ -189,7 +192,6 @@ fn what_is_kept(
         owners.any(|owner| claims.iter().any(|claim| owner["uid"] == uid(claim)))
     };
     let ca = spec.certificate_secret(cluster, CertificateType::Ca);
-    let stays = |it: &Value| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty();
     if let Some(copy) = secrets.iter().find(is_copy) {
         format!("Its data is kept, with its generated CAs in Secret {}", name(copy))
     } else if secrets.iter().any(|it| name(it) == ca && stays(it)) {
@@ -199,25 +201,44 @@ fn what_is_kept(
     }
 }
 
+/// The next cluster of this name uses a CA that has no owner, such as one restored by hand.
+async fn report_ca(management: &Management, spec: &HostedControlPlaneSpec, cluster: &str) {
+    let ca = format!("{cluster}-ca");
+    // Other clusters may share a CA that the spec names.
+    if spec.certificate_secret(cluster, CertificateType::Ca) == ca
+        && left_secret(management, cluster, &ca).await.is_some_and(|it| stays(&it))
+    {
+        output::note(&format!(
+            "Its CA remains, because Secret {ca} has no owner. A new cluster of this name would accept the old \
+             kubeconfigs. To prevent that: {}",
+            management.kubectl("delete secret", &ca)
+        ));
+    }
+}
+
 /// The manager keeps the keys if data outlives the cluster, also in an external database.
 async fn report_keys(management: &Management, cluster: &str) {
-    // Whoever may not read the Secret need not hear of it.
-    let Ok(Some(keys)) = management.get(&kind::<Secret>(), &format!("{cluster}-encryption")).await else {
-        return;
-    };
-    if label(&keys, LABEL_CLUSTER_NAME) != Some(cluster) || is_deleting(&keys) {
-        return;
+    if let Some(keys) = left_secret(management, cluster, &format!("{cluster}-encryption")).await {
+        output::note(&format!(
+            "Its encryption keys are kept, because its stored Secrets are unreadable without them. Once that data is gone: {}",
+            management.kubectl("delete secret", name(&keys))
+        ));
     }
-    // They may be those of another cluster with this name.
+}
+
+/// A Secret of a deleted cluster, if it still exists and no other cluster has taken the name.
+async fn left_secret(management: &Management, cluster: &str, secret: &str) -> Option<Value> {
+    // Whoever may not read the Secret need not hear of it.
+    let secret = management.get(&kind::<Secret>(), secret).await.ok()??;
+    if label(&secret, LABEL_CLUSTER_NAME) != Some(cluster) || is_deleting(&secret) {
+        return None;
+    }
     for kind in [kind::<HostedCluster>(), kind::<cluster_api::Cluster>()] {
         if matches!(management.get(&kind, cluster).await, Ok(Some(_))) {
-            return;
+            return None;
         }
     }
-    output::note(&format!(
-        "Its encryption keys are kept, because its stored Secrets are unreadable without them. Once that data is gone: {}",
-        management.kubectl("delete secret", name(&keys))
-    ));
+    Some(secret)
 }
 
 #[cfg(test)]

@@ -147,7 +147,8 @@ reasons! {
         NOTATION_DIFFERS "NotationDiffers" {
             meaning: "The kubelet has the right version, but writes it differently.",
             next: "Cluster API counts the Machine as not up to date, and refuses to upgrade a topology.",
-            remedy: "Replace the Machine. Without systemd, scale the workers to 0 and write the version with +k0s.",
+            remedy: "Replace the Machine. If that does not help, scale the workers to 0 and write the \
+                     version as the kubelet reports it.",
         }
     }
 

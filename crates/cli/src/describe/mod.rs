@@ -29,7 +29,7 @@ pub struct Options {
     /// The cluster: NAME, or KIND NAME
     #[arg(required = true, num_args = 1..=2)]
     name: Vec<String>,
-    /// Go on, and print the cluster again whenever it has changed
+    /// Watch for changes, and print the cluster again after each one
     #[arg(long, short)]
     watch: bool,
     /// The format

@@ -71,6 +71,24 @@ Cluster.k0smotron.io shop   not Available, 0 of 1 Ready
 }
 
 #[test]
+fn a_remedy_in_the_spec_of_a_generated_cluster_names_the_object_to_edit() {
+    const ADVICE: &str = "Change the spec in K0smotronControlPlane shop-cp,";
+    let mut gathered = without_room();
+    assert!(!shown(&gathered).contains("Change the spec"));
+
+    let reference = json!({"apiGroup": "controlplane.cluster.x-k8s.io", "kind": "K0smotronControlPlane", "name": "shop-cp"});
+    gathered.cluster = Some(core("Cluster", "shop", &[], json!({"spec": {"controlPlaneRef": reference}})));
+    let version = "controlplane.cluster.x-k8s.io/v1beta2";
+    let control_plane = object(version, "K0smotronControlPlane", "shop-cp", &[], json!({}));
+    gathered.others.push(control_plane.clone());
+    assert!(shown(&gathered).lines().last().unwrap().starts_with(ADVICE), "{}", shown(&gathered));
+
+    gathered.others = vec![control_plane];
+    gathered.hosted = Some(hosted(&["Available True Available"]));
+    assert!(!shown(&gathered).contains(ADVICE));
+}
+
+#[test]
 fn without_the_pods_the_cause_is_told_in_the_words_of_the_manager() {
     let gathered =
         Gathered { others: Vec::new(), unreadable: vec!["cannot list pods".into()], ..without_room() };

@@ -25,6 +25,7 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
         Later { is_due: report.cluster.all_findings().iter().any(|it| it.is_main), lines: Vec::new() };
     part(&report.cluster, ("", ""), now, &mut lines, &mut later);
     lines.extend(later.lines);
+    lines.extend(report.cluster.parts.iter().find_map(where_to_edit).map(|it| (it, None)));
     if let Some((end, now)) = report.deleted_at.zip(now) {
         let when =
             if end > now { format!("in {}", roughly(end.duration_since(now))) } else { "now".to_owned() };
@@ -37,6 +38,19 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
         one_line(format!("{heading:width$}   {}", state.as_deref().unwrap_or_default()).trim_end()) + "\n"
     };
     lines.iter().map(text).collect()
+}
+
+/// Findings name fields of the `k0smotron.io` Cluster, which a K0smotronControlPlane overwrites.
+fn where_to_edit(control_plane: &Part) -> Option<String> {
+    let names_field = |it: &Finding| it.reason != "Paused" && it.remedy.contains("spec.");
+    let mut findings = control_plane.parts.iter().flat_map(Part::all_findings);
+    (control_plane.kind == "K0smotronControlPlane" && findings.any(names_field)).then(|| {
+        format!(
+            "Change the spec in K0smotronControlPlane {}, or in the Cluster's topology if a ClusterClass sets \
+             that field. Edits to the Cluster.k0smotron.io are reverted.",
+            control_plane.name
+        )
+    })
 }
 
 /// `first` begins the line of the part itself, and `further` all others.

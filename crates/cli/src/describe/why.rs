@@ -20,7 +20,7 @@ const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "
 /// Conditions of a Machine that its control plane repeats.
 const OF_COMPONENTS: [&str; 2] = ["SchedulerHealthy", "ControllerManagerHealthy"];
 /// What happens next after a reason that is not ours.
-const BY_CLUSTER_API: &str = "Its controller goes on when the cause is gone.";
+const BY_CLUSTER_API: &str = "The object's controller continues by itself once this is resolved.";
 const DRAIN_BLOCKED: &str =
     "If this lasts, let enough of these pods run on other Nodes, or relax their PodDisruptionBudget.";
 
