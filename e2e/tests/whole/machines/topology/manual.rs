@@ -22,7 +22,7 @@ const DELETE: &str = "kubectl label clusters.cluster.x-k8s.io --all k0smotron.io
 kubectl delete clusters.cluster.x-k8s.io --all
 kubectl delete namespace ci --ignore-not-found";
 /// A CA that was restored by hand has no owner either.
-const KEEP_A_CA: &str = "kubectl k0smotron up kept
+const KEEP_A_CA: &str = "kubectl k0smotron up kept --version VERSION
 kubectl patch secret kept-ca --type merge -p 'metadata: {ownerReferences: null}'
 kubectl k0smotron down kept 2>&1 | grep 'Its CA remains.*delete secret.* kept-ca'
 kubectl delete secret kept-ca";
@@ -42,7 +42,7 @@ pub async fn the_manual_works_with_the_shipped_class(shared: &TestRun) -> Result
             let flags = json!([{"name": "controllerArgs", "value": [WITHOUT_NODES]}]);
             reader.types(&reader.adapted(&script, &flags)?).await
         }
-        "kept-ca" => reader.types(KEEP_A_CA).await,
+        "kept-ca" => reader.types(&KEEP_A_CA.replace("VERSION", run.version())).await,
         "safeguards" => reader.adds_the_safeguards_to_a_running_cluster().await,
         "pipeline" => reader.runs_the_pipeline().await,
         "delete" => reader.types(DELETE).await,
