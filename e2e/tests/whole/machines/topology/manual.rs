@@ -68,7 +68,9 @@ impl Reader<'_> {
         let (_, after) = rest.split_once("    variables:\n").context("it has no variables")?;
         let more =
             variables.as_array().into_iter().flatten().map(|it| ["    - ", &it.to_string(), "\n"].concat());
-        let (version, more) = (self.run.version(), more.collect::<String>());
+        let (k0s, more) = (&self.run.bed.k0s, more.collect::<String>());
+        // The stand-in's kubelet cannot report a build number, so its worker would get `NotationDiffers`.
+        let version = if k0s.genuine() { k0s.version.clone() } else { e2e::topology::version(k0s) };
         Ok(format!("{before}    version: {version}\n    variables:\n{more}{after}"))
     }
 
