@@ -20,6 +20,7 @@ mod storage;
 pub(crate) mod text;
 mod token;
 mod tunnel;
+mod volumes;
 mod windows;
 
 use cluster_api::{Validate, ValidationError, WithoutRules};
