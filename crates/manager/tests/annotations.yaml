@@ -200,7 +200,7 @@ sections:
     value: *on
     effect: >-
       Releases a deleted Machine without asking its member to leave etcd. **A member that stays still counts towards quorum**,
-      so remove it yourself.
+      so remove it yourself. **On the last controller with data, this erases the cluster's data.**
   - name: cluster.x-k8s.io/delete-machine
     place: *controller
     value: any

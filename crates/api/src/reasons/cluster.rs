@@ -464,7 +464,8 @@ reasons! {
             meaning: "Most nodes are not Ready, which points to the network or the API server.",
             next: "No pod is moved until at least half of the nodes are Ready.",
             remedy: "Repair the network or the API server of the management cluster. If nodes are lost for \
-                     good, power them off and delete their Nodes.",
+                     good, power them off and delete their Nodes. Read \"A node is down\" in \
+                     docs/management-nodes.md first, because that can erase data.",
         }
         VOLUME_STRANDED "VolumeStranded" {
             meaning: "The volume of an etcd member is tied to a node that is gone or being drained.",

@@ -79,7 +79,7 @@ reasons! {
         NOT_OURS "NotOurs" {
             meaning: "A Secret with the name of the request exists and belongs to somebody else.",
             next: "The controller leaves that Secret alone, and looks again every 15 seconds.",
-            remedy: "Delete that Secret, or create a JoinTokenRequest with another name.",
+            remedy: "Create a JoinTokenRequest with another name.",
         }
     }
 

@@ -594,7 +594,7 @@ reasons! {
         NAME_TAKEN "NameTaken" {
             meaning: "An object that does not belong to this control plane has a name that the tunnel needs.",
             next: "The manager creates no Machine until the name is free.",
-            remedy: "Delete or rename that object.",
+            remedy: "If nothing needs that object, delete it. Otherwise, create this cluster under another name.",
         }
         NOT_TAKEN_OVER "NotTakenOver" {
             meaning: "The Go implementation created the tunnel, and it has not been taken over.",

@@ -19,13 +19,15 @@ reasons! {
         NOT_CLEAN "NotClean" {
             meaning: "The host may still have k0s or data from an earlier RemoteMachine.",
             next: "No RemoteMachine can reserve the host.",
-            remedy: "Clean the host, then set the annotation k0smotron.io/mark-clean: \"true\".",
+            remedy: "If no cluster uses the host or needs its data, clean it, then set the annotation \
+                     k0smotron.io/mark-clean: \"true\".",
         }
         ADDRESS_IN_USE "AddressInUse" {
             meaning: "A RemoteMachine without a reservation, or another PooledRemoteMachine, has the same \
                       address and port.",
             next: "No RemoteMachine gets the host through this object while the other one exists.",
-            remedy: "Correct spec.machine.address, or delete one of the two objects.",
+            remedy: "Correct spec.machine.address, or delete the PooledRemoteMachine if it is a duplicate. Do not \
+                     delete the RemoteMachine, because that wipes its host.",
         }
         INVALID_SPEC "InvalidSpec" {
             meaning: "The spec has errors.",

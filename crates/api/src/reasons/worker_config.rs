@@ -25,7 +25,7 @@ reasons! {
         DATA_SECRET_GENERATION_FAILED "DataSecretGenerationFailed" {
             meaning: "A Secret with the name of the config exists and belongs to another object.",
             next: "The controller leaves that Secret alone.",
-            remedy: "Delete that Secret, or create the config with another name.",
+            remedy: "Create the config with another name.",
         }
         WAITING_FOR_CLUSTER "WaitingForCluster" {
             meaning: "The Cluster of the Machine does not exist.",

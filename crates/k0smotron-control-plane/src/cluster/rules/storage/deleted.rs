@@ -84,7 +84,7 @@ impl Deleted<'_> {
         // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
         let can_save = self.seen.storage().runs_etcd() && self.seen.spec.backup.is_some();
         let next = if self.seen.etcd_pods.len() > 2 {
-            "delete their pods one at a time, waiting each time until EtcdHealthy is True"
+            "delete their pods one at a time, each only while EtcdHealthy is True"
         } else {
             "delete their pods, and bind new PVCs to these volumes"
         };
