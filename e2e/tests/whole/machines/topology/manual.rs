@@ -145,7 +145,8 @@ impl Reader<'_> {
              \tkubectl wait pod/test --for jsonpath={{.status.phase}}=Succeeded --timeout 5m\n"
         );
         fs::write(self.home.join("Makefile"), tests)?;
-        let result = self.types(&self.adapted(&blocks(CI, "The pipeline", "sh run")?, &variables)?).await;
+        let script = self.adapted(&blocks(CI, "The pipeline", "sh run")?, &variables)?;
+        let result = self.types(&format!("export KUBECONFIG=$PWD/ci.kubeconfig\n{script}")).await;
         let (left, hosts) = (run.list(CAPI_CLUSTER, "").await?, run.list(POOLED, "").await?);
         // The host ends with this function.
         self.types("kubectl delete pooledremotemachines --all --wait=false").await?;
