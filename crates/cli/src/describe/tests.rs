@@ -44,7 +44,7 @@ fn without_room() -> Gathered {
     let hosted = hosted(&[
         &available,
         &functional,
-        "KubeconfigSecretAvailable False NoReadyReplicas it is written when the first replica is Ready",
+        "KubeconfigSecretAvailable False NoReadyReplicas the kubeconfig Secret is created when the first replica is Ready",
         "ControlPlaneScaling False ControlPlaneWithDesiredReplicas",
     ]);
     let pending = json!({"status": {"phase": "Pending"}});

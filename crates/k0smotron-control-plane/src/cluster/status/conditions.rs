@@ -190,7 +190,7 @@ fn kubeconfig(situation: &Situation<'_>) -> Condition {
     if situation.seen.secret(&name).is_some() {
         return Condition::new(kubeconfig::TYPE, true, kubeconfig::CREATED, "");
     }
-    let message = "it is written when the first replica is Ready";
+    let message = "the kubeconfig Secret is created when the first replica is Ready";
     Condition::new(kubeconfig::TYPE, false, kubeconfig::NO_READY_REPLICAS, message)
 }
 
