@@ -75,7 +75,10 @@ pub async fn clusters_outlive_their_manager(run: &TestRun) -> Result<()> {
         }
         Ok(())
     };
-    steps(run, if go.is_v1() { FROM_V1 } else { FROM_V2 }, step).await
+    let result = steps(run, if go.is_v1() { FROM_V1 } else { FROM_V2 }, step).await;
+    // Without the step `machines-delete`, that cluster now loses its hosts, and with them its tunnel client.
+    let _hosts_stop = metal.provokes("metal", &["NotReached"]);
+    result
 }
 
 async fn ask(run: &TestRun, args: &[&str]) -> Result<String> {
