@@ -1,6 +1,8 @@
 //! The bucket and the key of a scenario. Both outlive the management cluster.
 
 use anyhow::{Context, Result};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 use testbed::s3::{self, S3};
@@ -22,7 +24,6 @@ pub struct Store {
 }
 
 impl Store {
-    /// The namespace of `run` must exist.
     pub async fn start(run: &TestRun) -> Result<Self> {
         let server = spawn_blocking(S3::for_bed).await??;
         Self::with(run, server.tls_endpoint(), credentials(&server), server, None).await
@@ -66,6 +67,9 @@ impl Store {
         proxy: Option<Squid>,
     ) -> Result<Self> {
         server.create_bucket(BUCKET)?;
+        if Api::<Namespace>::all(run.client.clone()).get_opt(&run.namespace).await?.is_none() {
+            super::create_namespace(run).await?;
+        }
         // An apply of `stringData` removes no key of an earlier store.
         for key in ["addressing", "AWS_SESSION_TOKEN"] {
             secret[key] = json!(secret[key].as_str().unwrap_or_default());
