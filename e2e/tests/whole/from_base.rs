@@ -7,7 +7,7 @@ use testbed::Cluster;
 
 use crate::hosts::{BOOTSTRAP, CONTINUE, worker};
 use crate::support::{CAPI_CLUSTER, Fleet, REMOTE_MACHINE, TestRun, costs, kubectl, settle};
-use crate::{Hosted, template};
+use crate::{Hosted, template, warnings};
 
 pub const NAME: &str = "from-base";
 const JOINING: &str = "joining";
@@ -20,11 +20,14 @@ pub async fn install(cluster: &Cluster, progress: &Progress) -> Result<()> {
 }
 
 pub async fn pods_and_hosts_outlive_the_upgrade(run: &TestRun) -> Result<()> {
+    // Earlier releases warn about a healthy cluster while it starts, so H-43 holds only from the upgrade on.
+    let base_manager = run.provokes("", warnings::ANY);
     let (fleet, demo) = (Fleet::start(run).await?, Hosted::first());
     template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
     run.apply(&worker(run, &fleet, &demo, JOINING, &std::fs::read_to_string(&fleet.key)?)?).await?;
     run.until_condition(REMOTE_MACHINE, JOINING, BOOTSTRAP, "Provisioning", &["running command 1"]).await?;
     let (before, former) = (pods_and_machines(run).await?, sizes_of_binaries()?);
+    drop(base_manager);
 
     let state = run.bed.cluster.state().to_owned();
     tokio::task::spawn_blocking(move || bed::upgrade(&Cluster::attach(&state)?)).await??;
