@@ -225,6 +225,27 @@ async fn r2_a_run_goes_on_without_a_connection_and_is_found_again() {
 }
 
 #[tokio::test]
+async fn r2_a_run_that_ends_while_the_lock_is_examined_is_not_taken_for_another_manager() {
+    let host = Host::start();
+    let access = access(&host, host.port);
+    let job =
+        job(payload(vec![], &["echo >> /opt/runs; until [ -e /opt/go ]; do sleep 0.2; done", SENTINEL]));
+    tokio::select! {
+        ended = run(&access, &job) => panic!("{ended:?}"),
+        () = until("the command", || host.test("[ -e /opt/runs ]")) => {}
+    }
+    until("the end of all sessions", || !host.test("grep -qs 'dd bs=[1]' /proc/[0-9]*/cmdline")).await;
+    // The lock script calls rmdir to remove its guard, after it has found the lock taken.
+    host.program(
+        "/usr/local/bin/rmdir",
+        "#!/bin/sh\nrm $0\ntouch /opt/go\nwhile [ -e /run/k0smotron/lock ]; do sleep 0.1; done\n\
+         sleep 1\nexec /bin/rmdir \"$@\"\n",
+    );
+    run(&access, &job).await.unwrap();
+    assert_eq!(host.sh("cat /opt/runs /opt/go"), "\n");
+}
+
+#[tokio::test]
 async fn r2_two_managers_at_once_run_each_command_once() {
     let host = Host::start();
     let access = access(&host, host.port);

@@ -1,11 +1,14 @@
 # Holds the host's lock as long as the connection lives (its standard input stays open), unless a run takes it over.
 trap '' HUP PIPE INT TERM
 enter || fail "$e_why"
+# A runner that ends releases the lock before it removes its id. Read in this order, it never looks like another holder.
+runner=
+running "$D" && runner=$r_pid
 o_uid= o_run= o_pid= o_born= o_beats=
 [ -s "$L" ] && read -r o_uid o_run o_pid o_born o_beats < "$L"
 if works "$o_pid" "$o_born" "$o_beats"; then
   leave
-  if [ "$o_uid" = "$OWNER" ] && [ "$o_run" = "$RUN" ] && running "$D" && [ "$r_pid" = "$o_pid" ]; then
+  if [ "$o_uid" = "$OWNER" ] && [ "$o_run" = "$RUN" ] && [ "$runner" = "$o_pid" ]; then
     echo attached
   else
     echo "busy $o_uid"
