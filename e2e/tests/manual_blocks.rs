@@ -36,6 +36,7 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/certificates.md", RUN, &["New CAs"]),
     ("docs/certificates.md", "text", &["New CAs"]),
     ("docs/cluster-classes.md", "yaml", &["Safeguards"]),
+    ("docs/controller-failures.md", RUN, &["Lost quorum"]),
     ("docs/deletion-protection.md", RUN, &["After a refused prune"]),
     ("docs/gitops.md", OTHER_YAML, &["Installing with Flux", "Clusters with Flux"]),
     ("docs/migrate-from-go.md", RUN, &["Check", "Switch", "Verify", "Go back"]),

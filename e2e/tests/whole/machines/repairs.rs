@@ -4,11 +4,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use testbed::manual::Page;
 
 use super::deletion::remove_objects;
 use super::state::is_deleting;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, kubectl, name};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, manual, name};
 
 /// k0s removes a dead member after five minutes, and the replacement may take two more.
 const LONGEST_REPAIR: Duration = Duration::from_mins(7);
@@ -85,18 +86,15 @@ impl OnMachines<'_> {
             "Machines have changed"
         );
 
-        let host = self.host_of(survivor).await?;
-        let force = r#"s/"extraArgs":{"name"/"extraArgs":{"force-new-cluster":"true","name"/"#;
-        host.exec(&format!(
-            "systemctl stop k0scontroller && sed -i.before '{force}' {CONFIG} && grep -q force-new {CONFIG}"
-        ))
-        .await?;
-        host.exec("systemctl start k0scontroller").await?;
-        answer("its API answers", || host.exec("timeout 20 k0s kubectl get namespace default")).await?;
-        host.exec(&format!("mv {CONFIG}.before {CONFIG} && systemctl restart k0scontroller")).await?;
+        let [has_quorum, stop_and_copy, force, force_no_longer, release] = steps_of_the_manual()?;
+        let (host, has_quorum) = (self.host_of(survivor).await?, format!("timeout 20 {has_quorum}"));
+        ensure!(host.try_exec(&has_quorum).await?.code != 0, "the manual's check finds a quorum");
+        host.exec(&format!("set -e\n{stop_and_copy}{force}")).await?;
+        answer("etcd has a quorum", || host.exec(&has_quorum)).await?;
+        host.exec(&format!("set -e\n{force_no_longer}")).await?;
+        let home = tempfile::tempdir()?;
         for machine in lost {
-            self.run.annotate(MACHINE, name(machine), "k0smotron.io/skip-etcd-leave", "true").await?;
-            kubectl(&self.run.kubeconfig(), &["delete", "machine", name(machine), "--wait=false"]).await?;
+            manual::shell(self.run, home.path(), &[], &release.replace("MACHINE", name(machine))).await?;
         }
         let began = Instant::now();
         for machine in lost {
@@ -106,4 +104,11 @@ impl OnMachines<'_> {
         self.log(&format!("{:.0?} after these steps there are three controllers again", began.elapsed()));
         Ok(())
     }
+}
+
+/// The commands for a lost quorum, step by step.
+fn steps_of_the_manual() -> Result<[String; 5]> {
+    let blocks = Page::read("docs/controller-failures.md")?.blocks.into_iter();
+    let steps: Vec<_> = blocks.filter(|it| it.heading == "Lost quorum").map(|it| it.text).collect();
+    steps.try_into().ok().context("the manual does not have five blocks of commands for a lost quorum")
 }
