@@ -193,10 +193,19 @@ impl Connection {
         Ok(!alarms.is_empty())
     }
 
+    /// Changes the members. etcd may apply a request whose answer is lost, and then refuses its repetition with a message
+    /// that ends with `done`.
+    async fn change_members(&self, verb: &str, body: &Value, done: &str) -> anyhow::Result<()> {
+        match self.call(&format!("/v3/cluster/member/{verb}"), body).await {
+            Err(error) if format!("{error:#}").ends_with(done) => Ok(()),
+            answer => answer.map(drop),
+        }
+    }
+
     /// Adds a learner.
     pub async fn add_learner(&self, peer_url: &str) -> anyhow::Result<()> {
-        self.call("/v3/cluster/member/add", &json!({"peerURLs": [peer_url], "isLearner": true})).await?;
-        Ok(())
+        let learner = json!({"peerURLs": [peer_url], "isLearner": true});
+        self.change_members("add", &learner, "Peer URLs already exists").await
     }
 
     /// Whether this pod answers. A learner does, too.
@@ -206,18 +215,16 @@ impl Connection {
 
     /// Makes a learner a voting member; `false` if it has not caught up yet.
     pub async fn promote(&self, id: &str) -> anyhow::Result<bool> {
-        match self.call("/v3/cluster/member/promote", &json!({"ID": decimal_id(id)?})).await {
+        let learner = json!({"ID": decimal_id(id)?});
+        match self.change_members("promote", &learner, "can only promote a learner member").await {
             Err(error) if format!("{error:#}").contains("in sync with leader") => Ok(false),
-            answer => answer.map(|_| true),
+            answer => answer.map(|()| true),
         }
     }
 
     /// Removes a member.
     pub async fn remove(&self, id: &str) -> anyhow::Result<()> {
-        match self.call("/v3/cluster/member/remove", &json!({"ID": decimal_id(id)?})).await {
-            Err(error) if format!("{error:#}").contains("member not found") => Ok(()),
-            answer => answer.map(drop),
-        }
+        self.change_members("remove", &json!({"ID": decimal_id(id)?}), "member not found").await
     }
 
     /// Moves the leadership to another member. This must be a connection to the leader.
@@ -229,6 +236,8 @@ impl Connection {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
     use super::*;
 
     #[tokio::test]
@@ -246,9 +255,39 @@ mod tests {
         assert!(error.contains("no longer leads"), "{error}");
     }
 
+    /// A connection to a server that refuses one request with this message.
+    async fn refusing(message: &str) -> Connection {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let etcd = format!("http://{}", listener.local_addr().unwrap());
+        let body = json!({"code": 9, "message": format!("etcdserver: {message}")}).to_string();
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
+            let answer = format!("HTTP/1.1 400 Bad Request\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            stream.write_all(answer.as_bytes()).await.unwrap();
+            std::future::pending::<()>().await;
+        });
+        Connection::with(kube::Config::new(etcd.parse().unwrap()), &Fence::default()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_change_of_the_members_that_etcd_has_already_made_is_no_failure() {
+        refusing("Peer URLs already exists").await.add_learner("https://a:2380").await.unwrap();
+        assert!(refusing("can only promote a learner member").await.promote("ff").await.unwrap());
+        refusing("member not found").await.remove("ff").await.unwrap();
+
+        let lagging = refusing("can only promote a learner member which is in sync with leader").await;
+        assert!(!lagging.promote("ff").await.unwrap());
+        refusing("member not found").await.promote("ff").await.unwrap_err();
+        refusing("too many learner members in cluster")
+            .await
+            .add_learner("https://a:2380")
+            .await
+            .unwrap_err();
+    }
+
     #[tokio::test]
     async fn h62_an_answer_is_not_read_beyond_its_limit() {
-        use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let etcd = format!("http://{}", listener.local_addr().unwrap());
         let connection =
