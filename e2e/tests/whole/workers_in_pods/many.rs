@@ -89,10 +89,14 @@ async fn job(user: &PlugIn<'_>, kill: Option<Duration>) -> Result<()> {
     Ok(())
 }
 
-/// The namespace's objects except events, the PVs, and the node's pod folders, mounts, cgroups and interfaces.
+/// The namespace's objects except events, the PVs, all restarts, and the node's pod folders, mounts, cgroups and
+/// interfaces.
 pub async fn traces(run: &TestRun) -> Result<BTreeSet<String>> {
     const ON_THE_NODE: &str =
         r#"ls "$0/kubelet/pods" /sys/class/net; cut -d' ' -f2 /proc/mounts; find /sys/fs/cgroup -type d"#;
+    // A container that restarts also gets a new cgroup and a new mount, whose paths do not name its pod.
+    const RESTARTS: &str = r#"-o=jsonpath={range .items[*]}{.metadata.name}{" has restarts: "}{.status.containerStatuses[*].restartCount}{"\n"}{end}"#;
+    let restarts = kubectl(&run.kubeconfig(), &["get", "pods", "--all-namespaces", RESTARTS]).await?;
     let kinds =
         kubectl(&run.kubeconfig(), &["api-resources", "--namespaced", "--verbs=list,delete", "-o", "name"])
             .await?;
@@ -100,7 +104,7 @@ pub async fn traces(run: &TestRun) -> Result<BTreeSet<String>> {
     let objects = kubectl(&run.kubeconfig(), &["get", &kinds.join(","), "-o", "name"]).await?;
     let on_the_node =
         testbed::run::run("sh", &["-ec", ON_THE_NODE, &run.bed.cluster.dir().to_string_lossy()])?;
-    Ok(objects.lines().chain(on_the_node.lines()).map(str::to_owned).collect())
+    Ok(objects.lines().chain(on_the_node.lines()).chain(restarts.lines()).map(str::to_owned).collect())
 }
 
 pub async fn nothing_was_added(run: &TestRun, before: &BTreeSet<String>) -> Result<()> {
