@@ -224,16 +224,22 @@ async fn r2_a_run_goes_on_without_a_connection_and_is_found_again() {
     assert_eq!(host.sh("cat /var/tmp/log"), "ran\nafter\n");
 }
 
+/// Starts a bootstrap that waits for the file `/opt/go`, and drops its connection.
+async fn abandoned_run(host: &Host, access: &Access) -> Job {
+    let job =
+        job(payload(vec![], &["echo >> /opt/runs; until [ -e /opt/go ]; do sleep 0.2; done", SENTINEL]));
+    tokio::select! {
+        ended = run(access, &job) => panic!("{ended:?}"),
+        () = until("the command", || host.test("[ -e /opt/runs ]")) => {}
+    }
+    job
+}
+
 #[tokio::test]
 async fn r2_a_run_that_ends_while_the_lock_is_examined_is_not_taken_for_another_manager() {
     let host = Host::start();
     let access = access(&host, host.port);
-    let job =
-        job(payload(vec![], &["echo >> /opt/runs; until [ -e /opt/go ]; do sleep 0.2; done", SENTINEL]));
-    tokio::select! {
-        ended = run(&access, &job) => panic!("{ended:?}"),
-        () = until("the command", || host.test("[ -e /opt/runs ]")) => {}
-    }
+    let job = abandoned_run(&host, &access).await;
     until("the end of all sessions", || !host.test("grep -qs 'dd bs=[1]' /proc/[0-9]*/cmdline")).await;
     // The lock script calls rmdir to remove its guard, after it has found the lock taken.
     host.program(

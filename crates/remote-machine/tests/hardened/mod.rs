@@ -107,12 +107,7 @@ async fn r38_sudo_may_record_its_sessions() {
 async fn r38_commands_that_sudo_started_with_a_terminal_outlive_their_connection() {
     let host = Host::with(ED25519, "MaxSessions 1");
     let access = with_sudo(&host, "requiretty, use_pty");
-    let job =
-        job(payload(vec![], &["echo >> /opt/runs; until [ -e /opt/go ]; do sleep 0.2; done", SENTINEL]));
-    tokio::select! {
-        ended = run(&access, &job) => panic!("{ended:?}"),
-        () = until("the command", || host.test("[ -e /opt/runs ]")) => {}
-    }
+    let job = abandoned_run(&host, &access).await;
     until("the end of all sessions", || !host.test("grep -qsx script /proc/[0-9]*/comm")).await;
     host.sh("touch /opt/go");
     run(&access, &job).await.unwrap();

@@ -1,20 +1,18 @@
 //! The way by `k0s backup`, with the commands of the manual.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::json;
-use testbed::manual::Page;
 use testbed::tools::{self, Tool, pages};
 
 use super::deletion::remove_objects;
 use super::{NAME, OnMachines, no_kubelets};
-use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, TestRun};
+use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, TestRun, manual};
 
 const FILE: &str = "k0s-backup.tar.gz";
 
 fn commands(heading: &str) -> Result<String> {
-    let block = Page::read("docs/restore-machines.md")?.blocks.into_iter().find(|it| it.heading == heading);
-    Ok(format!("set -e\n{}", block.with_context(|| format!("no commands under {heading:?}"))?.text))
+    Ok(format!("set -e\n{}", manual::blocks("docs/restore-machines.md", heading, "sh run")?))
 }
 
 pub async fn the_commands_of_the_manual_restore_a_cluster_without_kubelets(run: &TestRun) -> Result<()> {

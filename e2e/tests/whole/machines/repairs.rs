@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use testbed::manual::Page;
 
 use super::deletion::remove_objects;
 use super::state::is_deleting;
@@ -108,7 +107,6 @@ impl OnMachines<'_> {
 
 /// The commands for a lost quorum, step by step.
 fn steps_of_the_manual() -> Result<[String; 5]> {
-    let blocks = Page::read("docs/controller-failures.md")?.blocks.into_iter();
-    let steps: Vec<_> = blocks.filter(|it| it.heading == "Lost quorum").map(|it| it.text).collect();
+    let steps = manual::steps("docs/controller-failures.md", "Lost quorum", "sh run")?;
     steps.try_into().ok().context("the manual does not have five blocks of commands for a lost quorum")
 }

@@ -10,11 +10,16 @@ use tools::Tool;
 use super::TestRun;
 
 /// The blocks of one kind, such as `sh run`, under a heading.
-pub fn blocks(page: &str, heading: &str, kind: &str) -> Result<String> {
+pub fn steps(page: &str, heading: &str, kind: &str) -> Result<Vec<String>> {
     let all = Page::read(page)?.blocks.into_iter();
-    let text: String = all.filter(|it| it.kind == kind && it.heading == heading).map(|it| it.text).collect();
-    ensure!(!text.is_empty(), "{page} has no {kind:?} under {heading:?}");
-    Ok(text)
+    let steps: Vec<_> = all.filter(|it| it.kind == kind && it.heading == heading).map(|it| it.text).collect();
+    ensure!(!steps.is_empty(), "{page} has no {kind:?} under {heading:?}");
+    Ok(steps)
+}
+
+/// The same blocks as one text.
+pub fn blocks(page: &str, heading: &str, kind: &str) -> Result<String> {
+    Ok(steps(page, heading, kind)?.concat())
 }
 
 /// The `text` under a heading must have been printed, line by line and in order; `...` stands for any text.

@@ -240,12 +240,16 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test]
-    async fn p_7_a_manager_without_the_lease_removes_no_member() {
+    async fn connected(fence: &Fence) -> (tokio::net::TcpListener, Connection) {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let etcd = format!("http://{}", listener.local_addr().unwrap());
+        (listener, Connection::with(kube::Config::new(etcd.parse().unwrap()), fence).unwrap())
+    }
+
+    #[tokio::test]
+    async fn p_7_a_manager_without_the_lease_removes_no_member() {
         let fence = Fence::default();
-        let connection = Connection::with(kube::Config::new(etcd.parse().unwrap()), &fence).unwrap();
+        let (listener, connection) = connected(&fence).await;
         fence.close();
         let removed = tokio::select! {
             removed = connection.remove("ff") => removed,
@@ -257,8 +261,7 @@ mod tests {
 
     /// A connection to a server that refuses one request with this message.
     async fn refusing(message: &str) -> Connection {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let etcd = format!("http://{}", listener.local_addr().unwrap());
+        let (listener, connection) = connected(&Fence::default()).await;
         let body = json!({"code": 9, "message": format!("etcdserver: {message}")}).to_string();
         tokio::spawn(async move {
             let (mut stream, _) = listener.accept().await.unwrap();
@@ -267,7 +270,7 @@ mod tests {
             stream.write_all(answer.as_bytes()).await.unwrap();
             std::future::pending::<()>().await;
         });
-        Connection::with(kube::Config::new(etcd.parse().unwrap()), &Fence::default()).unwrap()
+        connection
     }
 
     #[tokio::test]
@@ -288,10 +291,7 @@ mod tests {
 
     #[tokio::test]
     async fn h62_an_answer_is_not_read_beyond_its_limit() {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let etcd = format!("http://{}", listener.local_addr().unwrap());
-        let connection =
-            Connection::with(kube::Config::new(etcd.parse().unwrap()), &Fence::default()).unwrap();
+        let (listener, connection) = connected(&Fence::default()).await;
         let never_ends = async {
             let (mut stream, _) = listener.accept().await.unwrap();
             assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
