@@ -37,7 +37,7 @@
 //! Rules 6 to 12 only propose. The first proposal that the table in `rules/permits.rs` permits is taken. The steps for
 //! encryption keys go along with rules 13 and 14 (H-102).
 //!
-//! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others. If the
+//! [`deletion`] is rule 1, `rules/spec/validation.rs` finds what rule 2 speaks of, and [`decide`] has the others. If the
 //! pods run in another cluster, the rules in `plan/hosting.rs` come first. Before all of them, `plan/from_go.rs` takes over a
 //! cluster of the Go implementation.
 

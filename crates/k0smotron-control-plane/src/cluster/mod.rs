@@ -12,7 +12,6 @@ mod model;
 pub mod objects;
 pub mod observe;
 pub mod plan;
-mod released;
 mod rules;
 pub mod situation;
 pub mod status;
@@ -34,15 +33,17 @@ use clients::hosted::Hosted;
 use clients::hosting::HostingClusters;
 use clients::{Management, gauges, lookups};
 use model::hosting::{Hosting, Problem};
+use model::labels;
 use model::observed::Observed;
 use model::routes::TLS_ROUTE;
+use objects::customise;
 use observe::trial;
 use plan::action::Action;
+use rules::spec::validation;
 
 pub(crate) use model::data_record::RESTORES;
 pub(crate) use model::storage::Storage;
 pub use model::wanted::Operator;
-pub use released::*;
 
 /// What the controller needs to know of its process.
 #[derive(Clone, Debug)]

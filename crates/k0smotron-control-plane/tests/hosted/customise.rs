@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use api::HostedCluster;
-use k0smotron_control_plane::cluster::customise::strategic;
+use k0smotron_control_plane::cluster::objects::customise::strategic;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::api::{ListParams, Patch, PatchParams, PostParams};

@@ -112,6 +112,8 @@ pub struct Wanted<'a> {
     pub script: Option<String>,
     /// The stamp of the encryption keys. It follows their Secret, so that no former spec brings back former keys.
     pub keys: Option<String>,
+    /// The API server answers each list from the database.
+    pub without_watch_cache: bool,
     /// The user's k0s configuration, with a node mask if its pod range needs one.
     pub config: k0s::ClusterConfig,
     /// The name of the data volume, which is also that of its PVC.
@@ -216,6 +218,7 @@ impl<'a> Wanted<'a> {
             flags,
             script: None,
             keys: None,
+            without_watch_cache: false,
             config,
             data_name,
             storage: Storage::of(spec, &source),
@@ -276,11 +279,6 @@ impl<'a> Wanted<'a> {
             None => (Some(value).filter(|value| !value.is_empty()), None),
         }
     }
-}
-
-/// Whether a flag of the API server cannot be combined with our authentication configuration.
-pub fn is_authentication_flag(name: &str) -> bool {
-    k0s::Flag { name, value: None }.sets_authentication()
 }
 
 /// The tag of the k0s image, and the version in it.

@@ -182,7 +182,7 @@ fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload
 fn a_cluster_is_maintained_although_a_patch_of_its_last_valid_spec_has_stopped_fitting() {
     let unfit = json!([{"op": "remove", "path": "/spec/template/spec/former"}]);
     let mut seen = patched(serving("version: v1.36.3"), ("StatefulSet", "control-plane"), "json", &unfit);
-    seen.followed = super::settled::last_valid(crate::cluster::validation::errors(&seen));
+    seen.followed = super::settled::last_valid(crate::cluster::rules::spec::validation::errors(&seen));
     seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
     let effects = effects(&plan(&seen));
     let has = |effect: &str| effects.iter().any(|one| one == effect);
@@ -323,5 +323,5 @@ fn k0s40_the_node_mask_restarts_no_pod_and_survives_a_patch_that_lacks_it() {
     let text = json!({"spec": spec(json!({"v": "2"}))}).to_string();
     let content = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
     let seen = patched(seen, ("ConfigMap", "cluster-config"), "merge", &content);
-    assert_eq!(crate::cluster::validation::errors(&seen), []);
+    assert_eq!(crate::cluster::rules::spec::validation::errors(&seen), []);
 }

@@ -48,7 +48,7 @@ fn taken_over(mut seen: Observed) -> Observed {
             && let Some(set) =
                 seen.control_plane.iter_mut().chain(&mut seen.etcd).find(|it| it.name == what.name)
         {
-            let annotations = crate::cluster::labels::clean(patch["metadata"]["annotations"].clone());
+            let annotations = crate::cluster::model::labels::clean(patch["metadata"]["annotations"].clone());
             set.annotations = serde_json::from_value(annotations).unwrap();
         }
     }

@@ -21,7 +21,7 @@ const LAYERS: Layers = Layers {
 /// The text of each module in a layer, by its path below `cluster`.
 fn modules() -> BTreeMap<String, String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/cluster");
-    layers::modules(&root, &["tests", "mod.rs", "released.rs"]).unwrap()
+    layers::modules(&root, &["tests", "mod.rs"]).unwrap()
 }
 
 /// The paths that a module imports, with slashes and without braces.

@@ -1,5 +1,5 @@
 //! A small model of etcd with its pods and volumes, in which random things happen while the steps of
-//! [`crate::cluster::membership`] are done: no step leaves fewer healthy members than a quorum, no second cluster is
+//! [`crate::cluster::rules::etcd::membership`] are done: no step leaves fewer healthy members than a quorum, no second cluster is
 //! created, and once nothing happens any more, etcd gets its desired size (H-30, H-31).
 
 use std::collections::BTreeSet;
@@ -226,7 +226,7 @@ impl World {
     /// Does a step in the same way as the plan. `killed`: only its first write.
     fn act(&mut self, step: &MemberStep, killed: bool) {
         let id = |member: &Member| u64::from_str_radix(&member.id, 16).unwrap();
-        let ordinal = |pod: &str| crate::cluster::names::ordinal(pod).unwrap();
+        let ordinal = |pod: &str| crate::cluster::model::names::ordinal(pod).unwrap();
         match step {
             MemberStep::Record(record) => {
                 self.record = Some(record.clone());

@@ -139,7 +139,7 @@ fn clusters_that_neither_claim_nor_route_a_host_name_do_not_decide_its_owner() {
 
 /// The observation has the Ingress that its plan applies.
 fn with_its_ingress(mut seen: Observed) -> Observed {
-    let fact = crate::cluster::routing::route(
+    let fact = crate::cluster::model::routes::route(
         serde_json::from_value(applied(&seen, ("Ingress", "kmc-one"))).unwrap(),
     )
     .unwrap();
@@ -245,7 +245,7 @@ fn h40_a_route_counts_if_one_of_its_gateways_accepts_it() {
             "metadata": {"name": "r", "generation": 2}, "spec": {"parentRefs": [{"name": "a"}, {"name": "b"}]},
             "status": {"parents": parents},
         });
-        let fact = crate::cluster::routing::route(serde_json::from_value(route).unwrap()).unwrap();
+        let fact = crate::cluster::model::routes::route(serde_json::from_value(route).unwrap()).unwrap();
         (fact.accepted, fact.current, fact.refusal)
     };
     let refusal = Some("Gateway a: Why".to_owned());

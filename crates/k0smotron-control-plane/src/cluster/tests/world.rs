@@ -11,18 +11,18 @@ use reconcile::Effect;
 use serde_json::json;
 use workload::keys::{ISSUED_FOR, issued};
 
-use crate::cluster::accepted;
 use crate::cluster::act::Action;
-use crate::cluster::certificates::{ETCD_CERTIFICATES, cas, kubeconfig_issued_for};
-use crate::cluster::exposure::{Endpoint, kubeconfig_server};
-use crate::cluster::facts::{
+use crate::cluster::model::facts::{
     ClaimFact, ConfigMapFact, PodFact, SecretFact, Seen, ServiceFact, SetFact, config_secret,
 };
-use crate::cluster::labels::{CLUSTER_UID, Origin};
-use crate::cluster::names::Names;
+use crate::cluster::model::labels::{CLUSTER_UID, Origin};
+use crate::cluster::model::names::Names;
+use crate::cluster::model::wanted::{Operator, Running, Wanted};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
-use crate::cluster::wanted::{Operator, Running, Wanted};
+use crate::cluster::rules::address::exposure::{Endpoint, kubeconfig_server};
+use crate::cluster::rules::certificates::{ETCD_CERTIFICATES, cas, kubeconfig_issued_for};
+use crate::cluster::rules::spec::accepted;
 
 /// The time in tests.
 pub fn noon() -> Timestamp {
@@ -180,7 +180,7 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                     annotations[key] = value.clone();
                 }
                 seen.origin.annotations =
-                    serde_json::from_value(crate::cluster::labels::clean(annotations)).unwrap();
+                    serde_json::from_value(crate::cluster::model::labels::clean(annotations)).unwrap();
             }
             Effect::Act(Action::RecordSpec) => {
                 let name = Names::new(&seen.origin.name).accepted_spec();

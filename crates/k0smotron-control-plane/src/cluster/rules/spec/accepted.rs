@@ -36,11 +36,6 @@ pub fn fall_back(
     (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
 }
 
-/// Sets the address and the ports of the API to those of the recorded spec.
-pub fn keep_address(spec: &mut HostedControlPlaneSpec, recorded: HostedControlPlaneSpec) {
-    *spec = followed::with_address_of(spec, recorded);
-}
-
 /// The Secret with the record.
 pub fn record_of(seen: &Observed) -> Option<&Seen<SecretFact>> {
     seen.secret(&seen.names().accepted_spec())

@@ -2,7 +2,7 @@
 //!
 //! 1. PVCs whose volumes are too small ask for the new size, if the API server accepts that for all of them.
 //! 2. The storage provider grows the volumes, and the kubelet their file systems.
-//! 3. A pod whose file system does not grow while it runs restarts, by the rules of [`crate::cluster::rollout`].
+//! 3. A pod whose file system does not grow while it runs restarts, by the rules of `rules/pods/rollout.rs`.
 //! 4. The StatefulSet is replaced by one that creates larger PVCs, see [`super::replacement`].
 //!
 //! The step follows from the PVCs and the StatefulSet alone, so a manager that has restarted goes on where it was.
