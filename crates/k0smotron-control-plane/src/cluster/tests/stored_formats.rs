@@ -1,15 +1,21 @@
 //! What released managers have stored. Clusters keep it for years, so these samples are never edited or regenerated: a new
 //! format gets an additional one.
 
+use api::hosted::CertificateType::{Ca, Etcd, Proxy, Sa};
 use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, from_str, from_value, json};
 
+use super::settled::{ETCD, condition, settled};
 use super::world::{applied, exposed, with_keys, with_spec};
-use crate::cluster::model::facts::{Seen, SetFact, config_secret};
+use crate::cluster::model::facts::{SecretFact, Seen, SetFact, config_secret};
+use crate::cluster::model::quorum::Stage;
 use crate::cluster::model::record::Record;
 use crate::cluster::objects::script::restarts_itself;
+use crate::cluster::plan::plan;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::storage::kept_cas;
 
 /// Other values would restart all pods. The image is a default of the CRD, so it is in stored specs.
 #[test]
@@ -117,6 +123,56 @@ fn the_status() {
         "etcd":{"replicas":3,"shrinkingSince":"2026-06-01T12:00:00Z","lastDefragmentation":"2026-06-01T11:00:00Z"},
         "dynamicConfig":{"digest":"d","childUID":"w"},"volumeResize":{"claim":"data","step":"s","recordDigest":"r"}}"#;
     assert_loses_nothing(text, &json!(from_str::<api::hosted::HostedClusterStatus>(text).unwrap()));
+}
+
+#[test]
+fn the_cas_of_kept_data() {
+    let mut seen = with_spec(ETCD);
+    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    seen.claims = settled(ETCD).claims;
+    let secret: Secret = from_value(json!({"data": {
+        "ca.crt": "YQ==", "ca.key": "YQ==", "proxy.crt": "YQ==", "proxy.key": "YQ==",
+        "sa.crt": "YQ==", "sa.key": "YQ==", "etcd.crt": "YQ==", "etcd.key": "YQ==",
+    }}))
+    .unwrap();
+    let owner = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": "any", "uid": seen.claims[0].uid});
+    seen.secrets.push(Seen {
+        name: "etcd-data-kmc-one-etcd-cas".into(),
+        labels: [("k0smotron.io/cluster-uid".into(), "former".into())].into(),
+        owners: vec![from_value(owner).unwrap()],
+        fact: SecretFact::from(&secret),
+        ..Seen::default()
+    });
+    assert_eq!([Ca, Proxy, Sa, Etcd].map(|ca| kept_cas::is_reused(&seen, ca)), [true; 4]);
+}
+
+#[test]
+fn the_recovery_of_a_quorum() {
+    for (name, stage) in
+        [("Checking", Stage::Checking), ("Rewriting", Stage::Rewriting), ("Starting", Stage::Starting)]
+    {
+        let sample =
+            json!({"stage": name, "survivor": "e-2", "claim": "u2", "confirmation": "0a1b", "bump": 7});
+        let mut seen = settled(ETCD);
+        let text = seen.config_maps.iter_mut().find_map(|it| it.fact.members.as_mut()).unwrap();
+        *text = json!({"phase": "Running", "members": [{"name": "e-2"}], "recovery": sample}).to_string();
+        let read = seen.quorum_recovery().unwrap();
+        assert_eq!((read.stage, json!(read)), (stage, sample));
+    }
+}
+
+#[test]
+fn a_template_that_was_rolled_back() {
+    for sample in
+        [r#"{"digest":"d","cause":"it crashed"}"#, r#"{"digest":"d","cause":"it crashed","restart":"1"}"#]
+    {
+        let mut seen = settled(ETCD);
+        let set = seen.control_plane.as_mut().unwrap();
+        set.annotations.insert("k0smotron.io/failed-template".into(), sample.into());
+        assert!(
+            condition(&plan(&seen), "ControlPlaneUpToDate").message.starts_with("it crashed; rolled back")
+        );
+    }
 }
 
 #[track_caller]
