@@ -19,14 +19,21 @@ pub async fn eventually<F: Future<Output = Result<bool>>>(what: &str, holds: imp
 
 /// Repeats a request until it succeeds, and returns its result.
 pub async fn answer<T, F: Future<Output = Result<T>>>(what: &str, ask: impl Fn() -> F) -> Result<T> {
+    answer_within(TIMEOUT, what, ask).await
+}
+
+/// The same with another time limit.
+pub async fn answer_within<T, F: Future<Output = Result<T>>>(
+    limit: Duration,
+    what: &str,
+    ask: impl Fn() -> F,
+) -> Result<T> {
     let began = Instant::now();
     loop {
         let asked = Instant::now();
         match ask().await {
             Ok(answer) => return Ok(answer),
-            Err(error) if began.elapsed() > TIMEOUT => {
-                bail!("timed out after {TIMEOUT:?}: {what}: {error:#}")
-            }
+            Err(error) if began.elapsed() > limit => bail!("timed out after {limit:?}: {what}: {error:#}"),
             Err(_) => tokio::time::sleep(asked.elapsed().clamp(INTERVAL, LONGEST_INTERVAL)).await,
         }
     }

@@ -43,6 +43,7 @@ const PROVOKING: &[(&str, Names, Names)] = &[
         &["default", "go-machines"],
         &["PendingChange", "NotTakenOver", "ConversionDue", "EndpointPortMismatch"],
     ),
+    ("typos", &[], ANY),
     ("catalogue", &[], ANY),
     ("catalogue-go", &["catalogue"], ANY),
     ("mistakes", &["strict", "memory", "volumes", "flag", "api-flag", "member-flag"], ANY),
@@ -81,6 +82,7 @@ const PROVOKING: &[(&str, Names, Names)] = &[
     ("drill", &[], ANY),
     ("overlaps", &[], ANY),
     ("soak", &[], ANY),
+    ("soak-machines", &[], ANY),
 ];
 
 /// A manager may report a fault that has just ended.

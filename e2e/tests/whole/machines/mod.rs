@@ -15,6 +15,7 @@ mod health_checks;
 mod in_place;
 mod k0s_backup;
 mod killed_manager;
+mod members;
 mod moves;
 mod open_etcd;
 mod operation;
@@ -26,10 +27,12 @@ mod rollouts;
 mod scaling;
 mod shown;
 mod site;
+mod soak;
 mod stale_cache;
 mod state;
 mod storages;
 mod topology;
+mod typos;
 mod unknown_feature;
 mod updates;
 mod upgrades;
@@ -48,19 +51,20 @@ use serde_json::{Value, json};
 use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES, name};
 
 pub use defaults::defaults_that_are_written_out_replace_nothing;
-pub use deletion::ensure_clean;
+pub use deletion::{ensure_clean, remove_objects};
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
 pub use operation::Operation;
 pub use restores::a_store_keeps_every_object;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
 pub use state::is_deleting;
+pub use typos::Typo;
 pub use virtual_address::keepalived_binary;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 32] = [
+pub const LONG: [&str; 34] = [
     KILLED,
     "updates",
     "rollouts",
@@ -93,6 +97,8 @@ pub const LONG: [&str; 32] = [
     "dead-worker",
     "sticky-endpoint",
     "unknown-feature",
+    "typos",
+    "soak-machines",
 ];
 /// The scenario that has a manager of its own.
 pub const KILLED: &str = "killed-operation";
@@ -122,6 +128,8 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
         "domains" => Box::pin(domains::controllers_stay_spread_and_a_full_domain_blocks_no_repair(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
+        "typos" => Box::pin(typos::cost_neither_quorum_nor_writes(run)),
+        "soak-machines" => Box::pin(soak::clusters_settle_and_lose_no_write(run)),
         "site" => Box::pin(site::a_site_outlives_a_shutdown_and_the_return_of_a_lost_controller(run)),
         "health" => {
             Box::pin(health_checks::broken_controllers_are_replaced_until_the_retries_are_used_up(run))

@@ -62,7 +62,7 @@ pub async fn three_controllers_without_kubelets_return_from_their_bucket(run: &T
 }
 
 impl OnMachines<'_> {
-    async fn forget_snapshots(&self) -> Result<()> {
+    pub(super) async fn forget_snapshots(&self) -> Result<()> {
         kubectl(&self.run.kubeconfig(), &["delete", "snapshots.k0smotron.io", "--all"]).await.map(drop)
     }
 

@@ -8,9 +8,10 @@ use e2e::demo::condition;
 use serde_json::Value;
 use testbed::machine::Machine;
 
-use super::{NAME, OnMachines};
+use super::{NAME, OnMachines, members};
 use crate::support::{
-    CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, name, workload_client,
+    CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, PlugIn, REMOTE_MACHINE, TestRun, answer, kubectl,
+    name, workload_client,
 };
 
 pub const JOINED_AT: &str = "k0smotron.io/joined-at";
@@ -36,12 +37,33 @@ fn etcd_and_leases(control_plane: &Value) -> (bool, bool) {
     (!single && storage["type"].is_null() && storage["etcd"]["externalCluster"].is_null(), !single && !sqlite)
 }
 
+/// The Machines of the controllers, oldest first.
+pub async fn controllers(run: &TestRun) -> Result<Vec<Value>> {
+    let mut all = run.list(MACHINE, &format!("cluster.x-k8s.io/control-plane-name={NAME}")).await?;
+    all.sort_by_key(|machine| machine["metadata"]["creationTimestamp"].to_string());
+    Ok(all)
+}
+
+/// The control plane and its Machines, if it has this many, and all are Ready and up to date.
+pub async fn ready_controllers(run: &TestRun, count: usize) -> Result<(Value, Vec<Value>)> {
+    let control_plane = run.get(CONTROL_PLANE, NAME).await?;
+    let status = &control_plane["status"];
+    ensure!(
+        status["observedGeneration"] == control_plane["metadata"]["generation"],
+        "the status is outdated"
+    );
+    for counter in ["replicas", "readyReplicas", "availableReplicas", "upToDateReplicas"] {
+        ensure!(status[counter] == count, "{counter} is {}", status[counter]);
+    }
+    let machines = controllers(run).await?;
+    let wanted = names(&machines);
+    ensure!(wanted.len() == count && !machines.iter().any(is_deleting), "the Machines are {wanted:?}");
+    Ok((control_plane, machines))
+}
+
 impl OnMachines<'_> {
-    /// The Machines of the controllers, oldest first.
     pub(super) async fn controllers(&self) -> Result<Vec<Value>> {
-        let mut all = self.run.list(MACHINE, &format!("cluster.x-k8s.io/control-plane-name={NAME}")).await?;
-        all.sort_by_key(|machine| machine["metadata"]["creationTimestamp"].to_string());
-        Ok(all)
+        controllers(self.run).await
     }
 
     pub(super) async fn workers(&self) -> Result<Vec<Value>> {
@@ -84,59 +106,41 @@ impl OnMachines<'_> {
 
     /// Waits until there are this many Ready controllers, and nothing is left of others.
     pub(super) async fn until_controllers(&self, count: usize) -> Result<()> {
-        answer(&format!("{count} controllers are Ready"), || async {
-            let control_plane = self.run.get(CONTROL_PLANE, NAME).await?;
-            let status = &control_plane["status"];
-            ensure!(
-                status["observedGeneration"] == control_plane["metadata"]["generation"],
-                "the status is outdated"
-            );
-            for counter in ["replicas", "readyReplicas", "availableReplicas", "upToDateReplicas"] {
-                ensure!(status[counter] == count, "{counter} is {}", status[counter]);
-            }
-            let machines = self.controllers().await?;
-            let wanted = names(&machines);
-            ensure!(
-                wanted.len() == count && !machines.iter().any(is_deleting),
-                "the Machines are {wanted:?}"
-            );
-            let own = format!("cluster.x-k8s.io/control-plane-name={NAME}");
-            for kind in [REMOTE_MACHINE, CONTROLLER_CONFIG] {
-                let found = self.run.list(kind, &own).await?;
-                ensure!(
-                    names(&found) == wanted,
-                    "the {}s are {:?} instead of {wanted:?}",
-                    kind.2,
-                    names(&found)
-                );
-            }
-            let kubelets = status["externalManagedControlPlane"] == false;
-            let (has_etcd, has_leases) = etcd_and_leases(&control_plane);
-            let paths =
-                [has_etcd.then_some(MEMBERS), Some(CONTROL_NODES), kubelets.then_some(CONTROLLER_NODES)];
-            for path in paths.into_iter().flatten() {
-                let found = self.items(path).await?;
-                ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
-            }
-            let leases = self.items(LEASES).await?;
-            let leases: BTreeSet<_> =
-                leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
-            ensure!(leases.len() == count || !has_leases, "there are leases of {leases:?} for {wanted:?}");
-            // The objects only describe etcd, so each member is asked, too.
-            for machine in machines.iter().filter(|_| has_etcd) {
-                let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
-                let listed: Value = serde_json::from_str(&listed)?;
-                let members = listed["members"].as_object().context("no members")?;
-                let members: BTreeSet<_> = members.keys().map(String::as_str).collect();
-                ensure!(members == wanted, "etcd has the members {members:?} instead of {wanted:?}");
-            }
-            ensure!(
-                !has_etcd || condition(&control_plane, "EtcdClusterHealthy"),
-                "EtcdClusterHealthy is not True"
-            );
-            Ok(())
-        })
-        .await
+        answer(&format!("{count} controllers are Ready"), || self.has_controllers(count)).await
+    }
+
+    pub(super) async fn has_controllers(&self, count: usize) -> Result<()> {
+        let (control_plane, machines) = ready_controllers(self.run, count).await?;
+        let wanted = names(&machines);
+        let own = format!("cluster.x-k8s.io/control-plane-name={NAME}");
+        for kind in [REMOTE_MACHINE, CONTROLLER_CONFIG] {
+            let found = self.run.list(kind, &own).await?;
+            ensure!(names(&found) == wanted, "the {}s are {:?} instead of {wanted:?}", kind.2, names(&found));
+        }
+        let kubelets = control_plane["status"]["externalManagedControlPlane"] == false;
+        let (has_etcd, has_leases) = etcd_and_leases(&control_plane);
+        let paths = [has_etcd.then_some(MEMBERS), Some(CONTROL_NODES), kubelets.then_some(CONTROLLER_NODES)];
+        for path in paths.into_iter().flatten() {
+            let found = self.items(path).await?;
+            ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
+        }
+        let leases = self.items(LEASES).await?;
+        let leases: BTreeSet<_> =
+            leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
+        ensure!(leases.len() == count || !has_leases, "there are leases of {leases:?} for {wanted:?}");
+        // The objects only describe etcd, so each member is asked, too.
+        for machine in machines.iter().filter(|_| has_etcd) {
+            let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
+            let listed: Value = serde_json::from_str(&listed)?;
+            let members = listed["members"].as_object().context("no members")?;
+            let members: BTreeSet<_> = members.keys().map(String::as_str).collect();
+            ensure!(members == wanted, "etcd has the members {members:?} instead of {wanted:?}");
+        }
+        ensure!(
+            !has_etcd || condition(&control_plane, "EtcdClusterHealthy"),
+            "EtcdClusterHealthy is not True"
+        );
+        Ok(())
     }
 
     /// Waits until the only worker is Ready, and returns its Machine.
@@ -161,6 +165,14 @@ impl OnMachines<'_> {
         };
         for host in &self.pool.hosts {
             print(&format!("k0s on {}", host.address()), host.exec(LOG).await);
+            print(&format!("etcd's members on {}", host.address()), members::listed_on(host).await);
+            if let Ok(journal) =
+                host.exec("journalctl -o short-iso; cat /var/log/k0smotron-bootstrap.log; true").await
+            {
+                let file = self.run.folder(&self.run.namespace)?.join(format!("{}.log", host.address()));
+                std::fs::write(&file, journal)?;
+                eprintln!("--- the whole journal is in {}", file.display());
+            }
         }
         let kubeconfig = self.run.kubeconfig();
         for mode in ["bootstrap", "infrastructure", "control-plane"] {
@@ -172,6 +184,14 @@ impl OnMachines<'_> {
         }
         let kinds = "pooledremotemachine,k0scontrollerconfig,remotemachine,machine,k0scontrolplane,k0smotroncontrolplane,clusters.cluster.x-k8s.io";
         print("conditions", kubectl(&kubeconfig, &["get", kinds, "-o", CONDITIONS]).await);
+        let events = [
+            "get",
+            "events",
+            "--sort-by=.metadata.creationTimestamp",
+            "--field-selector=reportingComponent=k0smotron",
+        ];
+        print("events", kubectl(&kubeconfig, &events).await);
+        print("describe", PlugIn::of_administrator(self.run).output(&["describe", NAME]).await);
         // The managers of a test bed that is kept would go on connecting to addresses that are no longer local.
         if let Err(error) = super::deletion::remove_objects(self.run).await {
             eprintln!("{error:#}");

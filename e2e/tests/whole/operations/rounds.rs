@@ -54,15 +54,19 @@ pub fn draw(dice: &mut Dice, members: usize, count: usize) -> Vec<Round> {
     let mut before = Vec::new();
     let round = |_| {
         before = operations(dice, members, &before);
-        let mut left = before.clone();
-        let (mut round, mut second) = (Round::new(), 0);
-        while !left.is_empty() {
-            second += 1 + dice.roll(6);
-            round.push((second, left.remove(below(dice, left.len()))));
-        }
-        round
+        schedule(dice, before.clone(), 6)
     };
     (0..count).map(round).collect()
+}
+
+/// Shuffles operations, and lets each start at most so many seconds after the one before.
+pub fn schedule<T>(dice: &mut Dice, mut left: Vec<T>, longest_pause: u64) -> Vec<(u64, T)> {
+    let (mut round, mut second) = (Vec::new(), 0);
+    while !left.is_empty() {
+        second += 1 + dice.roll(longest_pause);
+        round.push((second, left.remove(below(dice, left.len()))));
+    }
+    round
 }
 
 fn operations(dice: &mut Dice, members: usize, before: &[Operation]) -> Vec<Operation> {
@@ -105,6 +109,6 @@ fn operations(dice: &mut Dice, members: usize, before: &[Operation]) -> Vec<Oper
     chosen
 }
 
-fn below(dice: &mut Dice, limit: usize) -> usize {
+pub fn below(dice: &mut Dice, limit: usize) -> usize {
     usize::try_from(dice.roll(limit as u64)).unwrap()
 }

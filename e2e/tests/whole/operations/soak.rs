@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 use testbed::dice::Dice;
 use tokio::time::{sleep, timeout};
 
-use super::import_next_version;
 use super::rounds::{self, Operation, Round};
 use super::state::State;
 use super::subject::{MISSING_IMAGE, REPLACE_MEMBER, Subject, with_etcd};
+use super::{import_next_version, rounds_or, selected};
 use crate::recovery::store::Store;
 use crate::recovery::{PVC, ask};
 use crate::support::{TestRun, name, seed};
@@ -34,17 +34,13 @@ const WRITER_PAUSE: Duration = Duration::from_millis(300);
 const RESTART_AT: &str = "k0smotron.io/restart-at";
 
 pub async fn clusters_settle_and_lose_no_write(run: &TestRun) -> Result<()> {
-    let only = std::env::var("K0SMOTRON_ONLY").unwrap_or_default();
-    let only: Vec<_> = only.split_terminator(',').collect();
-    let names = CLUSTERS.map(|it| it.0);
-    ensure!(only.iter().all(|it| names.contains(it)), "K0SMOTRON_ONLY: {only:?} must be among {names:?}");
-    let (seed, count) = (seed()?, rounds_each()?);
+    let names = selected(&CLUSTERS.map(|it| it.0))?;
+    let (seed, count) = (seed()?, rounds_or(ROUNDS_EACH)?);
     run.log(&format!("the rounds are random: K0SMOTRON_SEED={seed}"));
     let (next, store) = (&import_next_version(run)?, &Store::start(run).await?);
     let mut dice = Dice::new(seed, 0);
     let all = CLUSTERS.map(|(name, members)| (name, members, rounds::draw(&mut dice, members, count)));
-    let selected = all.iter().filter(|it| only.is_empty() || only.contains(&it.0));
-    let each = selected.map(async |(name, members, rounds)| {
+    let each = all.iter().filter(|it| names.contains(&it.0)).map(async |(name, members, rounds)| {
         let steps = async |cluster: &Subject| {
             cluster.create(cluster.with_backups(store, spec(*members)).await?).await?;
             for (number, round) in (1..=count).zip(rounds) {
@@ -59,12 +55,6 @@ pub async fn clusters_settle_and_lose_no_write(run: &TestRun) -> Result<()> {
         Subject::within(run, &format!("{NAME}-{name}"), TIMEOUT, steps).await
     });
     super::all_passed(join_all(each).await).with_context(|| format!("K0SMOTRON_SEED={seed}"))
-}
-
-fn rounds_each() -> Result<usize> {
-    let Ok(text) = std::env::var("K0SMOTRON_ROUNDS") else { return Ok(ROUNDS_EACH) };
-    let count = text.parse::<usize>().ok().filter(|count| *count > 0);
-    count.with_context(|| format!("K0SMOTRON_ROUNDS is {text:?}; set it to a positive number"))
 }
 
 fn spec(members: usize) -> Value {

@@ -1,13 +1,13 @@
 //! A control plane on machines behind a NAT, which the management cluster reaches only through its tunnel.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use serde_json::{Value, json};
 
-use super::{OnSite, name};
+use super::OnSite;
 use crate::support::{CONTROL_PLANE, SECRET, SERVICE, TestRun, answer, condition, kubectl};
 
 pub const TUNNEL_READY: &str = "TunnelReady";
@@ -47,26 +47,10 @@ impl<'a> OnSite<'a> {
         self.delete().await
     }
 
-    /// Applies the shipped template with a tunnel, and with our provider for tests.
+    /// Applies the shipped template with a tunnel.
     pub(super) fn apply_tunnelled(&self, controllers: usize) -> Result<()> {
         self.site.put_behind_nat()?;
-        let unused = ["SSH_PRIVATE_KEY", "POOLED_REMOTE_MACHINE_ADDRESS", "CONTROL_PLANE_ENDPOINT_HOST"];
-        let mut variables = Vec::from(unused.map(|name| (name, "unused".to_owned())));
-        variables.push(("CONTROL_PLANE_MACHINE_COUNT", controllers.to_string()));
-        let (bed, demo) = (&self.run.bed, &self.site.demo);
-        let mut objects = demo.generate(bed, "cluster-template.yaml", Path::new("/dev/null"), &variables)?;
-        objects.retain(|one| name(one) == self.name());
-        for one in &mut objects {
-            *one = serde_json::from_str(&one.to_string().replace("\"Remote", "\"Dev"))?;
-            match one["kind"].as_str() {
-                Some("DevCluster") => one["spec"] = json!({}),
-                Some("K0sControlPlane") => {
-                    one["spec"]["k0sConfigSpec"]["tunneling"] = json!({"enabled": true});
-                }
-                _ => {}
-            }
-        }
-        demo.apply_objects(bed, &objects)
+        self.apply_template(controllers, |spec| spec["k0sConfigSpec"]["tunneling"] = json!({"enabled": true}))
     }
 
     pub(super) async fn edit_tunnel(&self, tunneling: Value) -> Result<()> {

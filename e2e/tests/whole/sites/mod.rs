@@ -7,6 +7,8 @@ mod intruders;
 mod rollout;
 mod speed;
 
+use std::path::Path;
+
 use anyhow::{Context, Result, ensure};
 use e2e::demo::{Demo, WORKER_ARGS, condition};
 use e2e::site::Site;
@@ -15,6 +17,7 @@ use serde_json::{Value, json};
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
 
+use crate::machines::{Typo, remove_objects};
 use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer, kubectl, name};
 
 /// The scenarios of the long run. Each has a namespace of its name.
@@ -39,6 +42,17 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         .await
 }
 
+pub async fn a_typo_is_corrected_without_ssh(run: &TestRun, cluster: &str) -> Result<()> {
+    let (this, typo) = (OnSite::start(run, cluster).await?, Typo::UnknownFlag);
+    this.apply_template(1, |spec| typo.prepare(spec, 1))?;
+    let steps = typo.is_named_and_corrected(run, 1, async |it: &Value| this.site.host(name(it)));
+    if let Err(error) = this.serve(steps).await {
+        // The managers of a test bed that is kept would go on connecting to addresses that are no longer local.
+        return remove_objects(run).await.and(Err(error));
+    }
+    this.delete().await
+}
+
 impl<'a> OnSite<'a> {
     async fn start(run: &'a TestRun, name: &str) -> Result<Self> {
         let _ = kubectl(&run.kubeconfig(), &["create", "namespace", &run.namespace]).await;
@@ -48,6 +62,25 @@ impl<'a> OnSite<'a> {
 
     fn name(&self) -> &str {
         &self.site.demo.name
+    }
+
+    /// Applies the shipped template with our provider for tests, after `edit` has changed the spec of the control plane.
+    fn apply_template(&self, controllers: usize, edit: impl Fn(&mut Value)) -> Result<()> {
+        let unused = ["SSH_PRIVATE_KEY", "POOLED_REMOTE_MACHINE_ADDRESS", "CONTROL_PLANE_ENDPOINT_HOST"];
+        let mut variables = Vec::from(unused.map(|name| (name, "unused".to_owned())));
+        variables.push(("CONTROL_PLANE_MACHINE_COUNT", controllers.to_string()));
+        let (bed, demo) = (&self.run.bed, &self.site.demo);
+        let mut objects = demo.generate(bed, "cluster-template.yaml", Path::new("/dev/null"), &variables)?;
+        objects.retain(|one| name(one) == self.name());
+        for one in &mut objects {
+            *one = serde_json::from_str(&one.to_string().replace("\"Remote", "\"Dev"))?;
+            match one["kind"].as_str() {
+                Some("DevCluster") => one["spec"] = json!({}),
+                Some("K0sControlPlane") => edit(&mut one["spec"]),
+                _ => {}
+            }
+        }
+        demo.apply_objects(bed, &objects)
     }
 
     fn log(&self, text: &str) {
@@ -145,7 +178,7 @@ impl<'a> OnSite<'a> {
     }
 
     /// Nobody has ever logged in to the worker, and after a reboot its kubelet is Ready without another installation.
-    async fn survives_a_reboot(&self, worker: &str, kubeconfig: &std::path::Path) -> Result<()> {
+    async fn survives_a_reboot(&self, worker: &str, kubeconfig: &Path) -> Result<()> {
         const INSTALLED: &str =
             "stat -c '%y %i' /etc/systemd/system/k0sworker.service /var/lib/k0smotron/bootstrap.done";
         let host = self.site.host(worker)?;

@@ -40,7 +40,7 @@ pub use objects::{
 };
 pub use plug_in::PlugIn;
 pub use traffic::{Traffic, settle};
-pub use workload::{workload_client, workload_config};
+pub use workload::{store_secret, workload_client, workload_config};
 
 /// The flag of k0s for a control plane that never gets a Node. These components would only use CPU there.
 pub const WITHOUT_NODES: &str = "--disable-components=kube-controller-manager,kube-scheduler,metrics-server";

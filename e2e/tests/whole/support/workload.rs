@@ -1,12 +1,15 @@
 //! Clients for workload clusters, from this computer.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result};
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::api::Api;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
+use serde_json::json;
 
-use super::TestRun;
+use super::{TestRun, answer};
 
 /// A client for a workload cluster, with the kubeconfig that its users get.
 pub async fn workload_client(run: &TestRun, name: &str) -> Result<Client> {
@@ -19,6 +22,17 @@ pub async fn workload_client(run: &TestRun, name: &str) -> Result<Client> {
         .context("no value in the kubeconfig Secret")?;
     let kubeconfig = Kubeconfig::from_yaml(std::str::from_utf8(&e2e::demo::reachable(text.0.clone())?)?)?;
     Ok(Client::try_from(workload_config(run, kubeconfig).await?)?)
+}
+
+/// Waits until a workload cluster accepts a Secret of this name.
+pub async fn store_secret(run: &TestRun, cluster: &str, name: &str) -> Result<()> {
+    let secret =
+        [json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "default"}})];
+    answer("the API accepts a write", || async {
+        let client = workload_client(run, cluster).await?;
+        tokio::time::timeout(Duration::from_secs(10), testbed::control_plane::apply(&client, &secret)).await?
+    })
+    .await
 }
 
 /// The configuration for a kubeconfig. The name of a Service can be resolved in pods only, so its address is used
