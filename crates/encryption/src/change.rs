@@ -18,12 +18,14 @@ pub enum Start {
 pub enum Change {
     /// Create it, with this generation.
     Create(Start, i32),
-    /// Drop the former keys, and add one of this generation for reading.
+    /// Add a key of this generation for reading.
     Add(i32),
     /// Let that one write.
     Switch,
     /// Record that all Secrets have it.
     Finish,
+    /// Take that back, because an older copy of the data is about to serve.
+    Reopen,
 }
 
 impl Change {
@@ -41,12 +43,10 @@ impl Change {
                     ring.finish();
                 }
             }
-            Self::Add(generation) => {
-                ring.drop_former();
-                ring.add(key, generation);
-            }
+            Self::Add(generation) => ring.add(key, generation),
             Self::Switch => ring.switch(),
             Self::Finish => ring.finish(),
+            Self::Reopen => ring.reopen(),
         }
         ring
     }

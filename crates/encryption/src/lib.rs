@@ -1,7 +1,7 @@
 //! Secrets encrypted at rest: the steps that enable it and rotate the key, for all kinds of control planes.
 //!
-//! Promises: a key writes only when every API server has it, and is dropped only right after all Secrets have been
-//! written with its successor. Keys that are lost are not generated again. Nothing is requested at rest.
+//! Promises: a key writes only when every API server has it. No key is ever dropped, because a list can lack Secrets, and
+//! only users know which old copies of the data exist. Keys that are lost are not generated again. Nothing is requested at rest.
 //!
 //! Does not know how a keyring reaches pods or machines.
 

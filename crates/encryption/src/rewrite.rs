@@ -56,7 +56,7 @@ impl Rewrites {
         if let Err(why) = without_permit(Box::pin(turn(workload, &mut progress))).await {
             let message = format!(
                 "{why}; if an admission webhook refuses the write, repair it, and if the Secret's namespace \
-                 is missing, create it again. All encryption keys are kept meanwhile"
+                 is missing, create it again"
             );
             progress.failure = Some(PushFailure::after(former.failure, pass, false, message, clock::now()));
         }

@@ -2,13 +2,13 @@
 //!
 //! 1. The keys are lost, damaged, or not those of the API servers: change nothing.
 //! 2. There are none yet: create the first.
-//! 3. All Secrets have the key of the wanted generation: nothing to do.
-//! 4. An API server has another keyring or is not ready, or the control plane is busy: wait.
-//! 5. A Snapshot is being taken, and will seal the keys when it ends: wait.
-//! 6. A new key only reads: let it write.
-//! 7. Rewrite all Secrets. This is repeated before former keys are dropped, because a database may have been restored
-//!    since, or an API server may have gone on writing on a node that was given up.
-//! 8. Begin the next rotation, or record that this one has ended.
+//! 3. The data may be older than the last rewrite: record that another one is due.
+//! 4. All Secrets have the key of the wanted generation: nothing to do.
+//! 5. An API server has another keyring or is not ready, or the control plane is busy: wait.
+//! 6. A Snapshot is being taken, which a rollout could interrupt: wait.
+//! 7. A new key only reads: let it write.
+//! 8. A higher generation is wanted: add its key.
+//! 9. Rewrite all Secrets, and record that.
 
 use api::reasons::cluster::secrets_encrypted as reasons;
 use cluster_api::{Reason, ValidationError};
@@ -20,6 +20,8 @@ use workload::SecretFact;
 use crate::{Change, Progress, Start, secret_name};
 
 const FIELD: &str = "spec.secretsEncryption.keyGeneration";
+/// No rotation begins with so many keys, so that there is room for those of a Snapshot of another cluster.
+const FULL: usize = Keyring::MOST_KEYS / 2;
 
 /// The key Secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +70,8 @@ pub struct Facts<'a> {
     pub servers: Vec<Server>,
     /// What the control plane waits for, such as the end of a restore.
     pub busy: Option<&'a str>,
+    /// A copy of unknown age is about to serve, such as kept volumes or the last member of an etcd.
+    pub data_may_be_old: bool,
     /// A Snapshot that is being taken.
     pub snapshot: Option<&'a str>,
     /// The rewrite that this process has begun last.
@@ -99,10 +103,11 @@ pub enum Next {
 pub fn next(facts: &Facts<'_>) -> Next {
     let Found::Keys(ring) = facts.found else { return without_keys(facts) };
     if let Some(Server { name, stamp, .. }) = facts.servers.iter().find(|it| !ring.agrees_with(&it.stamp)) {
-        return unusable(
-            facts,
-            &format!("has the keys {}, but the API server of {name} uses {stamp}", ring.stamp()),
-        );
+        let (ours, theirs) = (brief(&ring.stamp()), brief(stamp));
+        return unusable(facts, &format!("has the keys {ours}, but the API server of {name} uses {theirs}"));
+    }
+    if facts.data_may_be_old && ring.rewritten && ring.names.len() > 1 {
+        return Next::Write(Change::Reopen);
     }
     // A Secret that a user has created again may not say that its key has yet to write.
     let raised = facts.wanted.filter(|wanted| *wanted > ring.generation || ring.writer() == Keyring::PLAIN);
@@ -124,7 +129,19 @@ pub fn next(facts: &Facts<'_>) -> Next {
     if ring.incoming.is_some() {
         return Next::Write(Change::Switch);
     }
-    rewrite(facts, ring).unwrap_or(Next::Write(raised.map_or(Change::Finish, Change::Add)))
+    match raised {
+        Some(generation) => Next::Write(Change::Add(generation)),
+        None => rewrite(facts, ring).unwrap_or(Next::Write(Change::Finish)),
+    }
+}
+
+/// A stamp for a message. It grows with each rotation.
+fn brief(stamp: &str) -> String {
+    let names: Vec<_> = stamp.split(',').collect();
+    match names.split_at_checked(3) {
+        Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(","), rest.len()),
+        _ => stamp.to_owned(),
+    }
 }
 
 fn without_keys(facts: &Facts<'_>) -> Next {
@@ -162,17 +179,18 @@ fn awaited(facts: &Facts<'_>, stamp: &str) -> Option<String> {
     let outdated = facts.servers.iter().find(|it| it.stamp != stamp);
     let unready = facts.servers.iter().find(|it| !it.is_ready);
     (facts.busy.map(str::to_owned))
-        .or(outdated.map(|it| format!("{} to get the keys {stamp}", it.name)))
+        .or(outdated.map(|it| format!("{} to get the keys {}", it.name, brief(stamp))))
         .or(unready.map(|it| format!("{} to be ready", it.name)))
         .or(facts.servers.is_empty().then(|| "an API server".to_owned()))
+        .or(facts.data_may_be_old.then(|| "the end of the recovery".to_owned()))
 }
 
-/// What is left of rule 7. Other API servers may serve other data, so they need another pass.
+/// What is left of rule 9. Other API servers may serve other data, so they need another pass.
 fn rewrite(facts: &Facts<'_>, ring: &KeyringFact) -> Option<Next> {
     ring.names.get(1)?;
     let mut uids: Vec<_> = facts.servers.iter().map(|it| it.uid.as_str()).collect();
     uids.sort_unstable();
-    let pass = format!("{} {} {}", ring.stamp(), ring.rewritten, uids.join(","));
+    let pass = format!("{} {}", ring.stamp(), uids.join(","));
     let Some(progress) = Some(facts.progress).filter(|it| it.pass == pass) else {
         return Some(Next::Rewrite(pass, None));
     };
@@ -202,7 +220,7 @@ impl Next {
             Self::Unusable(why) => (reasons::KEYS_UNUSABLE, why.as_str()),
             Self::Wait(reason, why, _) => (*reason, why.as_str()),
             Self::Rewrite(_, Some(why)) => (reasons::REWRITE_FAILED, why.as_str()),
-            Self::Rewrite(..) | Self::Write(Change::Finish) => {
+            Self::Rewrite(..) | Self::Write(Change::Finish | Change::Reopen) => {
                 (reasons::REWRITING, "all Secrets are being rewritten")
             }
             Self::AwaitRestore => (reasons::ADDING_KEY, "the keys come with the restore"),
@@ -232,6 +250,12 @@ pub fn errors(
     } else if wanted > present && loses_data && present != Some(0) {
         "can be set only at creation, because a rollout would delete this sqlite database; undo the change"
             .to_owned()
+    } else if wanted > present && ring.is_some_and(|it| it.names.len() >= FULL) {
+        format!(
+            "cannot be raised, because Secret {} has reached the limit of {FULL} keys; remove the oldest ones as \
+             \"Removing old keys\" in the manual describes",
+            secret_name(cluster)
+        )
     } else {
         return None;
     };

@@ -1,10 +1,12 @@
-//! The stored form of a keyring. The model of rotations runs with the hosted controller's plans.
+//! The stored form of a keyring, and a model of rotations.
+
+mod model;
 
 use pki::Keyring;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use crate::{Change, Start, restored};
+use crate::{Change, Start, errors, restored};
 
 fn texts(ring: &Keyring) -> [Vec<u8>; 2] {
     ring.data().map(|(_, text)| text.expose().to_vec())
@@ -34,6 +36,17 @@ fn a_keyring_has_a_limited_number_of_keys() {
             assert_eq!(Keyring::parse(&config, Some(&rotation)).is_some(), count == Keyring::MOST_KEYS);
         }
     }
+}
+
+#[test]
+fn a_full_keyring_gets_no_further_key() {
+    let refusal = |count: usize, wanted| {
+        let names = (0..count).map(|it| it.to_string()).collect();
+        let ring = pki::KeyringFact { names, generation: 7, ..pki::KeyringFact::default() };
+        errors("c", Some(wanted), Some(&ring), false).map(|it| it.remedy)
+    };
+    assert_eq!((refusal(499, 8), refusal(500, 7)), (None, None));
+    assert!(refusal(500, 8).unwrap().contains("Removing old keys"));
 }
 
 proptest! {

@@ -74,7 +74,7 @@ impl Keyring {
     /// The name for no encryption, and the stamp of an API server without a keyring.
     pub const PLAIN: &str = "identity";
 
-    /// The most keys that are read. A rotation needs two, and each restore adds a few until the next one ends.
+    /// The most keys that are read. Each rotation adds one, and a restore adds those of its Snapshot.
     pub const MOST_KEYS: usize = 1000;
 
     /// The keyring of a cluster that is not encrypted.
@@ -138,6 +138,11 @@ impl Keyring {
     /// Records that all Secrets have been rewritten.
     pub fn finish(&mut self) {
         self.fact.rewritten = true;
+    }
+
+    /// Records that they must be rewritten again.
+    pub fn reopen(&mut self) {
+        self.fact.rewritten = false;
     }
 
     /// Adds what reads a Snapshot with these keys. No API server may run. The generation becomes at most `wanted`,

@@ -17,7 +17,7 @@ impl Desired {
     pub fn of(observed: &Observed) -> Option<Self> {
         let machines = &observed.machines;
         let gets_settings = machines.is_empty() || machines.iter().any(|it| it.has(ENDPOINT_SETTINGS));
-        Self::with(observed, observed.object.spec.k0s_version().filter(|_| gets_settings))
+        Self::with(observed, observed.object.spec.k0s_version().filter(|_| gets_settings), None)
             .map(|it| it.with_node_mask(observed))
     }
 
@@ -27,6 +27,7 @@ impl Desired {
         let plain = Self::with(
             observed,
             machine.annotation(ENDPOINT_SETTINGS).and_then(|version| version.parse().ok()),
+            machine.k0s_config(),
         )?;
         let flags = |config: &ClusterConfig| config.get("controllerManager").cloned();
         let lacks_mask = machine.k0s_config().is_some_and(|it| flags(it) == flags(&plain.config));
@@ -38,14 +39,24 @@ impl Desired {
         self
     }
 
-    fn with(observed: &Observed, settings_for: Option<Version>) -> Option<Self> {
+    fn with(
+        observed: &Observed,
+        settings_for: Option<Version>,
+        existing: Option<&ClusterConfig>,
+    ) -> Option<Self> {
         let (spec, cluster) = (&observed.object.spec, observed.cluster.as_ref()?);
         let (version, mut config) = (spec.k0s_version()?, spec.k0s_config_spec.cluster_config().ok()?);
         if let Some(version) = &settings_for {
             fill_api_port(&mut config, cluster);
             health_paths::open(&mut config, &spec.k0s_config_spec, version);
         }
-        server_files::add_flags(observed, &mut config);
+        server_files::add_flags(observed, &mut config, existing);
+        // Even one controller has a second one beside it in a rollout.
+        if shared_kine_source(&spec.k0s_config_spec, &config).is_some()
+            && existing.is_none_or(ClusterConfig::sets_watch_cache)
+        {
+            config.turn_off_watch_cache();
+        }
         let endpoint = cluster.endpoint()?;
         let host = endpoint.host.trim_matches(['[', ']']);
         // Only where it is needed, because `k0s token create` then takes it for the port of the join API too.
@@ -93,6 +104,22 @@ impl Desired {
         health_paths::add_to_host(&mut spec, &self.config);
         spec
     }
+}
+
+/// The data source of kine, if other controllers can use it too.
+fn shared_kine_source(spec: &K0sConfigSpec, config: &ClusterConfig) -> Option<String> {
+    (config.text("storage.type") == Some("kine") && Storage::of(config, &spec.words()) == Storage::Shared)
+        .then(|| k0s::kine_source(config).1)
+}
+
+/// Refuses several controllers on NATS for a new cluster (H-151).
+pub fn nats_error(observed: &Observed) -> Option<ValidationError> {
+    let is_new = observed.machines.is_empty() && !observed.is_initialized() && !observed.is_adopting();
+    let spec = &observed.object.spec;
+    let replicas = spec.replicas.filter(|replicas| is_new && *replicas > 1)?;
+    let source = shared_kine_source(&spec.k0s_config_spec, &spec.k0s_config_spec.cluster_config().ok()?)?;
+    k0s::is_nats_source(&source)
+        .then(|| ValidationError::new("spec.replicas", replicas, k0s::NATS_NEEDS_ONE_REPLICA))
 }
 
 pub fn external_address(config: &ClusterConfig) -> Option<&str> {

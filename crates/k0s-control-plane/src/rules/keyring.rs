@@ -19,7 +19,7 @@ use workload::keys::on_host::{ENCRYPTION_KEYS, KEYRING};
 
 use crate::model::recovery::Phase;
 use crate::model::{Action, Observed, OwnMachine, patch};
-use crate::rules::{refused, restore};
+use crate::rules::{config, refused, restore};
 
 /// A key Secret that a user brings back may lack the label by which it is watched.
 const LOOK_FOR_KEYS: Duration = Duration::from_secs(15);
@@ -61,6 +61,7 @@ fn decide(observed: &Observed, members: Option<&Members>, busy: Option<&str>) ->
         start: start(observed),
         servers: counted(observed).map(server).collect(),
         busy,
+        data_may_be_old: start(observed) == Some(Start::WithData),
         snapshot: own.snapshot.as_deref(),
         progress: &own.progress,
         now: observed.now,
@@ -111,10 +112,10 @@ pub fn obstacle(observed: &Observed) -> Option<(Reason, String)> {
     next.condition().filter(|_| holds).map(|it| (reconciled::REFERENCE_MISSING, it.message))
 }
 
-/// Adds the error of an otherwise valid spec that does not fit the keys or the controllers.
+/// Adds the error of an otherwise valid spec that does not fit the keys, the controllers or the database.
 pub fn validate(observed: &mut Observed) {
     if observed.errors.is_empty() {
-        observed.errors = Vec::from_iter(error(observed));
+        observed.errors = Vec::from_iter(error(observed).or_else(|| config::nats_error(observed)));
     }
 }
 

@@ -11,13 +11,14 @@ use workload::keys::on_host::{AUDIT_POLICY, KEYRING};
 use crate::model::annotations::AUDIT_RULES;
 use crate::model::{Observed, OwnMachine};
 
-pub fn add_flags(observed: &Observed, config: &mut ClusterConfig) {
+/// For the configuration of an `existing` controller, only those that it has: the rest comes with a rollout of its own.
+pub fn add_flags(observed: &Observed, config: &mut ClusterConfig, existing: Option<&ClusterConfig>) {
     let spec = &observed.object.spec;
-    if spec.audit_policy().is_some() {
+    if existing.map_or(spec.audit_policy().is_some(), |it| AUDIT_POLICY.path(it).is_some()) {
         add_audit_flags(config, Runs::OnMachine);
         AUDIT_POLICY.name_in(config, &spec.k0s_config_spec.words());
     }
-    if observed.needs_keyring() {
+    if existing.map_or(observed.needs_keyring(), |it| KEYRING.path(it).is_some()) {
         KEYRING.name_in(config, &spec.k0s_config_spec.words());
     }
 }

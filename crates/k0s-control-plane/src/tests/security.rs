@@ -1,4 +1,4 @@
-//! `spec.audit` and `spec.secretsEncryption`.
+//! `spec.audit`, `spec.secretsEncryption`, and the complete lists that a rotation needs.
 
 use api::records::adoption::INSTALLATION;
 use cluster_api::Validate as _;
@@ -11,7 +11,7 @@ use super::repair::{created, repairing};
 use super::*;
 use crate::model::annotations::{AUDIT_RULES, CONFIG_HASH};
 use crate::model::{Action, Original};
-use crate::rules::{copy, keyring};
+use crate::rules::{copy, keyring, up_to_date};
 
 pub fn generation(number: i32) -> Value {
     json!({"secretsEncryption": {"keyGeneration": number}})
@@ -337,4 +337,68 @@ fn a_first_controller_that_never_served_is_replaced_when_the_keys_of_its_databas
     assert_eq!(reason(&observed).unwrap(), "KeysUnusable");
     machine(&mut observed, 0).annotations_mut().remove(JOINED_AT);
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+}
+
+fn has_drifted(observed: &Observed) -> bool {
+    observed.machines.iter().any(|it| up_to_date::has_drifted(observed, it))
+}
+
+#[test]
+fn flags_that_bring_their_own_rollout_are_no_drift() {
+    let (off, on) = (json!({"audit": {"enabled": false}}), audit("None"));
+    for (before, after) in [(&off, &generation(1)), (&off, &on), (&on, &off)] {
+        let observed = changed(with_spec(3, before.clone()), after.clone());
+        assert!(!has_drifted(&observed), "{after}");
+        assert!(has_drifted(&changed(observed, k0s_spec(&json!({"api": {"extraArgs": {"v": "2"}}})))));
+    }
+}
+
+fn watch_cache(observed: &Observed) -> Value {
+    created(observed)[1]["spec"]["k0s"]["spec"]["api"]["extraArgs"]["watch-cache"].clone()
+}
+
+#[test]
+fn h150_new_controllers_on_a_shared_kine_have_no_watch_cache() {
+    let own = |value| k0s_spec(&json!({"api": {"extraArgs": {"watch-cache": value}}}));
+    for source in ["postgres://db", "mysql://db", "nats://db?noEmbed"] {
+        let observed = with_spec(1, kine(source));
+        assert_eq!((watch_cache(&observed), has_drifted(&observed)), (json!("false"), false));
+        let observed = changed(observed, own("true"));
+        assert_eq!((watch_cache(&observed), has_drifted(&observed)), (json!("true"), true));
+    }
+    let mut sqlite = kine("");
+    sqlite["replicas"] = json!(1);
+    for spec in [json!({}), sqlite] {
+        assert_eq!(watch_cache(&with_spec(0, spec)), Value::Null);
+    }
+}
+
+#[test]
+fn h150_a_controller_with_the_watch_cache_is_not_replaced_for_that() {
+    let mut spec = kine("postgres://db");
+    spec["rollout"] = json!({"includeNodeLocalConfig": true});
+    spec["k0sConfigSpec"]["k0s"]["spec"]["api"] = json!({"extraArgs": {"v": "2"}});
+    let mut observed = with_spec(3, spec);
+    for machine in &mut observed.machines {
+        let config = Arc::make_mut(machine.config.as_mut().unwrap()).fact.k0s.as_mut().unwrap();
+        let mut value = config.to_value();
+        value["spec"]["api"]["extraArgs"].as_object_mut().unwrap().remove("watch-cache").unwrap();
+        *config = k0s::ClusterConfig::from_user(Some(&value)).unwrap();
+    }
+    assert_eq!((outdated(&observed), has_drifted(&observed)), (0, false));
+}
+
+#[test]
+fn h151_only_a_new_cluster_is_refused_several_controllers_on_nats() {
+    let on_nats =
+        |count, replicas| changed(with_spec(count, kine("nats://db?noEmbed")), json!({"replicas": replicas}));
+    assert_invalid(&on_nats(0, 3), "must be 1 for a new cluster on NATS");
+    assert!(on_nats(0, 1).errors.is_empty() && on_nats(3, 3).errors.is_empty());
+}
+
+#[test]
+fn a_new_cluster_on_the_database_of_a_former_one_rewrites_its_secrets() {
+    let mut observed = encrypted(0, "new,old", kine("postgres://db"));
+    Arc::make_mut(observed.keyring.secret.as_mut().unwrap()).fact.keyring.as_mut().unwrap().rewritten = true;
+    assert_eq!(written(&observed), Some(Change::Reopen));
 }

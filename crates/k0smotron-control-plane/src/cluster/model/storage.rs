@@ -62,7 +62,7 @@ impl<'a> Storage<'a> {
             (Backend::Sqlite, _) => Self::InPod { volume, by_source: false },
             (Backend::DataSource, Source::InPod(_)) => Self::InPod { volume, by_source: true },
             (Backend::DataSource, Source::Missing(_)) => Self::Unknown,
-            (Backend::DataSource, Source::Known(_) | Source::None) => Self::Server,
+            (Backend::DataSource, Source::Known(_) | Source::Nats(_) | Source::None) => Self::Server,
         }
     }
 
@@ -148,6 +148,8 @@ pub enum Source {
     None,
     /// Their digest.
     Known(String),
+    /// The same for a NATS server.
+    Nats(String),
     /// The same for a data source that names no server, so that the data is somewhere in the pod.
     InPod(String),
     /// Why it is not known.
@@ -168,7 +170,11 @@ pub enum Credentials {
 impl Source {
     /// Their digest, if they are known.
     pub fn digest(&self) -> Option<&str> {
-        if let Self::Known(digest) | Self::InPod(digest) = self { Some(digest) } else { None }
+        if let Self::Known(digest) | Self::Nats(digest) | Self::InPod(digest) = self {
+            Some(digest)
+        } else {
+            None
+        }
     }
 
     /// Why they are not known.
@@ -181,9 +187,12 @@ impl Source {
         match credentials {
             None => Self::None,
             Some(Credentials::DataSource(text)) => {
-                let is_local = k0s::is_local_source(&pki::secret_text(text.as_bytes()).unwrap_or_default());
                 let digest = workload::digest(text.as_bytes());
-                if is_local { Self::InPod(digest) } else { Self::Known(digest) }
+                match pki::secret_text(text.as_bytes()).unwrap_or_default() {
+                    source if k0s::is_local_source(&source) => Self::InPod(digest),
+                    source if k0s::is_nats_source(&source) => Self::Nats(digest),
+                    _ => Self::Known(digest),
+                }
             }
             Some(Credentials::Etcd(contents)) => Self::Known(data_digest(
                 ETCD_FILES.into_iter().zip(contents.iter().map(|content| &*content.0)),

@@ -139,6 +139,9 @@ fn generated(
     if wanted.keys.is_some() {
         config.merge_spec(json!({"api": {"extraArgs": {ENCRYPTION_FLAG: KEYRING_IN_POD}}}));
     }
+    if wanted.without_watch_cache {
+        config.turn_off_watch_cache();
+    }
     if wanted.spec.audit_policy().is_some() {
         add_audit_flags(&mut config, Runs::InPod);
     }

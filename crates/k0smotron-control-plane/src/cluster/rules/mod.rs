@@ -91,6 +91,7 @@ pub mod storage {
     pub mod deleted;
     pub mod growth;
     pub mod kept_cas;
+    pub mod lists;
     pub mod loss;
     pub mod prefixes;
     pub mod replacement;

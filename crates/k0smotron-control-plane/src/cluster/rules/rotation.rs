@@ -68,6 +68,7 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>) -> Next {
         start: (!(restores && request::keeps_down(seen))).then(|| start(seen, wanted)),
         servers: servers(seen),
         busy: busy.into_iter().find_map(|(applies, what)| applies.then_some(what)),
+        data_may_be_old: !seen.has_served() || seen.quorum_recovery().is_some(),
         snapshot: seen.recovery.pending.as_deref(),
         progress: &seen.rewrite,
         now: seen.now,

@@ -3,17 +3,25 @@
 use cluster_api::ValidationError;
 
 use super::Situation;
-use crate::cluster::model::facts::config_secret;
+use crate::cluster::model::facts::{Seen, SetFact, config_secret};
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, RENDERED, Template};
 use crate::cluster::objects::{self, customise, etcd_quota, inputs, script};
 use crate::cluster::rules::from_go::conversion::{self, Conversion};
 use crate::cluster::rules::permits::{Disruption, Set, Urgency};
 use crate::cluster::rules::pods::{correction, hibernation, rollback, surge, upgrade};
-use crate::cluster::rules::storage::space;
+use crate::cluster::rules::storage::{lists, space};
+
+/// Whether its pods run, and have no reason to restart.
+fn stays(set: &Seen<SetFact>, inputs: &str, endpoint: &str) -> bool {
+    set.fact.replicas > 0
+        && set.annotation(INPUTS) == Some(inputs)
+        && set.annotation(ENDPOINT) == Some(endpoint)
+}
 
 impl Situation<'_> {
     pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
+        self.wanted.without_watch_cache = lists::need_the_database(self.seen) && !self.keeps_watch_cache();
         let held_back = self.permit(Disruption::NewTemplate(Set::ControlPlane, Urgency::Routine)).is_err();
         if let Some(endpoint) =
             self.discovered().filter(|_| !held_back && self.seen.origin.go.is_some()).map(|it| it.digest())
@@ -29,11 +37,7 @@ impl Situation<'_> {
                 let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
                 let inputs = inputs::control_plane(&self.wanted, self.source());
                 let endpoint = discovered.digest();
-                let staying = live.filter(|set| {
-                    set.fact.replicas > 0
-                        && set.annotation(INPUTS) == Some(&inputs)
-                        && set.annotation(ENDPOINT) == Some(&endpoint)
-                });
+                let staying = live.filter(|set| stays(set, &inputs, &endpoint));
                 if let Some(set) = staying {
                     objects::additions::keep_as_in(set, &mut body);
                 }
@@ -67,6 +71,16 @@ impl Situation<'_> {
         self.templates_held_back |= chosen.as_ref().is_some_and(rollback::is_rolled_back);
         self.template = chosen;
         self.choose_etcd_template(trusted_cas)
+    }
+
+    /// Whether a template stays that a former release has built with the cache. Its config Secret must keep its name, so that
+    /// it can be written again (H-28).
+    fn keeps_watch_cache(&self) -> bool {
+        let Some((set, discovered)) = self.seen.control_plane.as_ref().zip(self.discovered()) else {
+            return false;
+        };
+        stays(set, &inputs::control_plane(&self.wanted, self.source()), &discovered.digest())
+            && self.config_name(&discovered).ok() == config_secret(&set.fact.template()["spec"])
     }
 
     fn choose_etcd_template(&mut self, trusted_cas: String) -> Result<(), ValidationError> {

@@ -23,6 +23,7 @@ mod image_check;
 mod images;
 mod kept_cas;
 mod layers;
+mod lists;
 mod loss;
 mod members;
 mod mistakes;

@@ -13,7 +13,7 @@ use crate::cluster::objects::template::NETWORK;
 use crate::cluster::objects::{config, restricted, sample, script};
 use crate::cluster::rules::pods::{rollback, switch};
 use crate::cluster::rules::rotation;
-use crate::cluster::rules::storage::{database_in_pod, volumes};
+use crate::cluster::rules::storage::{database_in_pod, lists, volumes};
 
 /// All errors of the spec.
 pub fn errors(seen: &Observed) -> Vec<ValidationError> {
@@ -37,6 +37,7 @@ pub fn errors(seen: &Observed) -> Vec<ValidationError> {
     };
     let mut errors = ValidationError::merge(seen.errors.clone(), own);
     errors.extend(rotation::error(seen));
+    errors.extend(lists::error(seen));
     errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
     errors
 }

@@ -70,7 +70,10 @@ fn sqlite_on_an_empty_dir_is_not_encrypted_later() {
 
 #[test]
 fn a_restored_cluster_stays_down_while_its_template_lacks_the_keys() {
-    let mut it = rotated(rotated(KeyWorld::new(ON_CLAIM)));
+    let mut it = rotated(KeyWorld::new(ON_CLAIM));
+    // Only a user removes keys.
+    it.ring.as_mut().unwrap().drop_former();
+    let mut it = rotated(it);
     it.world.restore("old");
     assert!(it.reaches("Restoring", "Starting"));
     let version = it.world.seen.spec.version.replace("v1.39.0+k0s.0".into());
@@ -117,4 +120,24 @@ fn another_secret_of_that_name_matters_only_with_the_field() {
     assert_eq!(plan(&seen).conditions, plan(&settled(ETCD)).conditions);
     seen.spec = with_spec(&[ETCD, ON].concat()).spec;
     assert!(condition(&plan(&seen), "Reconciled").reason == "InvalidSpec" && changes_nothing(&seen));
+}
+
+#[test]
+fn no_step_is_taken_while_a_snapshot_is_pending() {
+    let mut it = rotated(KeyWorld::new(ON_CLAIM));
+    it.raise();
+    let mut seen = it.observed();
+    assert!(!changes_nothing(&seen));
+    seen.recovery.pending = Some("nightly".into());
+    assert!(condition(&plan(&seen), TYPE).reason == "WaitingForSnapshot" && changes_nothing(&seen));
+}
+
+#[test]
+fn a_cluster_that_inherits_several_keys_rewrites_its_secrets() {
+    let ring = rotated(rotated(KeyWorld::new(ON_CLAIM))).ring.unwrap();
+    let mut seen = exposed(with_keys(with_spec(&[ON_CLAIM, &ON.replace('1', "2")].concat())));
+    let fact = SecretFact { keyring: Some(Box::new(ring.fact().clone())), ..SecretFact::default() };
+    seen.secrets.push(named(&seen, "one-encryption", fact));
+    let all = effects(&plan(&seen));
+    assert!(all.contains(&"ChangeKeyring(Reopen)".to_owned()), "{all:?}");
 }

@@ -26,7 +26,6 @@ pub enum Bug {
     SkipsTheRewrite,
     RestoresNoKeys,
     IgnoresDeadNodes,
-    IgnoresSnapshots,
     TrustsTheCache,
     OverlooksDeletedPvcs,
     ForgetsTheLastGoodTemplate,
@@ -69,7 +68,6 @@ impl Bug {
             Self::OverlooksComponents => seen.health = None,
             Self::OverlooksKeptCas if seen.secret("one-ca").is_none() => seen.secrets.clear(),
             Self::TakesNoSnapshotBefore => seen.spec.backup.iter_mut().for_each(|it| it.before.clear()),
-            Self::IgnoresSnapshots => seen.recovery.pending = None,
             Self::OverlooksDeletedPvcs => seen.claims.iter_mut().for_each(|claim| claim.deleting = false),
             Self::ForgetsTheLastGoodTemplate => {
                 seen.control_plane

@@ -149,6 +149,7 @@ impl World {
         let all_read = !has_quorum || servers().all(reads);
         let writers: Vec<_> = servers().map(|pod| self.writing_key(pod)).collect();
         self.require(all_read, "an API server lacks a key");
+        self.check_keyring();
         if !self.etcd.has_alarm {
             self.write(|data| data.keys.extend(writers));
         }

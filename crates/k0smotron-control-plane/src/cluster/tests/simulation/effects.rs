@@ -182,7 +182,7 @@ impl World {
         self.api.secrets.last_mut().unwrap()
     }
 
-    fn put_keyring(&mut self, make: impl FnOnce(Option<Keyring>, [u8; 32]) -> Keyring) {
+    pub fn put_keyring(&mut self, make: impl FnOnce(Option<Keyring>, [u8; 32]) -> Keyring) {
         let ring = make(self.keyring.take(), self.number().to_be_bytes().repeat(8).try_into().unwrap());
         let fact = SecretFact { keyring: Some(Box::new(ring.fact().clone())), ..SecretFact::default() };
         self.put_secret("one-encryption", fact);

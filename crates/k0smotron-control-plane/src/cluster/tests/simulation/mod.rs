@@ -9,6 +9,7 @@
 //! 6. Settings that break a component are taken back, and no rollout ends the last pod in which a component works.
 //! 7. A cluster that is created again on its kept PVCs has its data and its CAs, and an empty one has none of them.
 //! 8. With `spec.backup.before`, no minor upgrade and no deletion begins without its Snapshot.
+//! 9. The keyring reads every volume, however old its data is.
 
 mod advice;
 mod before;
@@ -19,6 +20,7 @@ mod database;
 mod effects;
 mod healthy;
 mod invariants;
+mod keys;
 mod kubernetes;
 mod manager;
 mod namesake;
@@ -180,10 +182,8 @@ fn planted_bugs_are_found() {
         (Bug::NeverBlocksAMove, 11, "two databases"),
         (Bug::DoesNotCountRestores, 0, "write is lost"),
         (Bug::WritesAtOnce, 46, "API server lacks a key"),
-        (Bug::SkipsTheRewrite, 20, "API server lacks a key"),
-        (Bug::RestoresNoKeys, 1_210_050, "API server lacks a key"),
+        (Bug::SkipsTheRewrite, 20, "SecretsEncrypted is wrongly True"),
         (Bug::IgnoresDeadNodes, 834, "wrongly True"),
-        (Bug::IgnoresSnapshots, 206, "Snapshot lacks a key"),
         (Bug::TrustsTheCache, 1_822_281, "on deleted PVCs"),
         (Bug::OverlooksDeletedPvcs, 186, "on deleted PVCs"),
         (Bug::ForgetsTheLastGoodTemplate, 16, "stays down"),
