@@ -38,6 +38,7 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/cluster-classes.md", "yaml", &["Safeguards"]),
     ("docs/controller-failures.md", RUN, &["Lost quorum"]),
     ("docs/deletion-protection.md", RUN, &["After a refused prune"]),
+    ("docs/encryption.md", RUN, &["Removing old keys"]),
     ("docs/gitops.md", OTHER_YAML, &["Installing with Flux", "Clusters with Flux"]),
     ("docs/migrate-from-go.md", RUN, &["Check", "Switch", "Verify", "Go back"]),
     ("docs/production.md", RUN, &["Create it", "Lose the data", "Get it back"]),
