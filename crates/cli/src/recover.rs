@@ -125,7 +125,13 @@ fn offer(cluster: &Value) -> Result<Option<RecoveryOffer>> {
         !is_true(cluster, "Paused"),
         "the cluster is paused, so no manager looks at it; end the pause first"
     );
-    ensure!(!reason.is_empty(), "the cluster has no etcd of its own; to get data back, restore a Snapshot");
+    ensure!(
+        !reason.is_empty(),
+        "the cluster has no etcd of its own; see docs/lost.md for how to get its data back"
+    );
+    let is_unknown =
+        [etcd_healthy::INSPECTING, etcd_healthy::MEMBERSHIP_UNKNOWN].iter().any(|it| it.name == reason);
+    ensure!(!is_unknown, "the members of etcd are not known, so nothing was changed: {message}");
     ensure!(
         reason == etcd_healthy::QUORUM_LOST.name,
         "etcd has not lost its quorum, so nothing was changed; its state is {}",
@@ -237,7 +243,9 @@ mod tests {
     fn an_etcd_with_a_quorum_and_a_cluster_without_etcd_are_refused() {
         let refusal = |cluster: &Value| offer(cluster).unwrap_err().to_string();
         assert!(refusal(&cluster("MemberNotReady", &[], &Value::Null)).contains("has not lost its quorum"));
-        assert!(refusal(&json!({"status": {}})).contains("no etcd of its own"));
+        let without_etcd = refusal(&json!({"status": {}}));
+        assert!(without_etcd.contains("no etcd of its own") && !without_etcd.contains("Snapshot"));
+        assert!(refusal(&cluster("MembershipUnknown", &[], &Value::Null)).contains("are not known"));
         assert_eq!(offer(&cluster("QuorumLost", &[], &Value::Null)).unwrap(), None);
     }
 

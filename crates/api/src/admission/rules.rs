@@ -179,7 +179,7 @@ impl Admitted for K0sControlPlane {
                 "upgrading more than one minor version at a time is not allowed by the Kubernetes skew policy; the \
                  cluster runs {from}"
             ),
-            why @ UpgradeBlocked::Downgrade { .. } => {
+            why @ UpgradeBlocked::Downgrade { .. } if self.spec.database().is_some() => {
                 format!(
                     "to undo an upgrade, set spec.restore.snapshot in the same edit; without a restore, {why}"
                 )
@@ -286,4 +286,10 @@ fn the_version_of_controllers_goes_back_only_for_a_restore_that_is_still_to_come
     for snapshot in [None, Some("past")] {
         assert!(refusal("v1.35.7", snapshot).unwrap().remedy.contains("spec.restore.snapshot"));
     }
+    let mut without_snapshots = with("v1.35.7", None);
+    let storage = json!({"type": "kine", "kine": {"dataSource": "postgres://db.example/k0s"}});
+    without_snapshots.spec.k0s_config_spec =
+        from_value(json!({"k0s": {"spec": {"storage": storage}}})).unwrap();
+    let remedy = without_snapshots.refused_change(&with("v1.36.3", None)).unwrap().remedy;
+    assert!(!remedy.contains("spec.restore"), "{remedy}");
 }

@@ -679,9 +679,9 @@ reasons! {
                       deleted or are empty.",
             next: "The control plane stays down, because the workers would stop their pods if it started \
                    with an empty database.",
-            remedy: "Restore a Snapshot with `kubectl k0smotron restore NAME --from SNAPSHOT`, or restore \
-                     the volumes. If no copy is left, the annotation k0smotron.io/start-empty gives up the \
-                     data. See \"Lost data\" in docs/storage.md.",
+            remedy: "Restore the volumes. If the cluster has a Snapshot, you can instead run `kubectl k0smotron \
+                     restore NAME --from SNAPSHOT`. If no copy is left, the annotation k0smotron.io/start-empty \
+                     gives up the data. See \"Lost data\" in docs/storage.md.",
         }
         WAITING_FOR_RESTORE "WaitingForRestore" {
             meaning: "The Cluster was restored from a backup, and some of its objects have not been restored \

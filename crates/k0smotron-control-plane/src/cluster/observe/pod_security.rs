@@ -47,7 +47,8 @@ impl Reader<'_> {
         let claims = seen.claims.iter().filter(|claim| !claim.fact.volume.is_empty()).collect();
         // The recorded IDs stay while new ones would cost the data.
         let costs_data = switch::has_pods_of_another_user(seen, user)
-            && (switch::data_ends_with_pod(seen) || self.volume_against_switch(claims).await?.is_some());
+            && (switch::data_ends_with_pod(seen)
+                || self.volume_against_switch(seen, claims).await?.is_some());
         let refuses_root = namespace.labels().get(ENFORCED_LEVEL).is_some_and(|level| level == "restricted");
         Ok((Some(user).filter(|_| !costs_data), refuses_root, seen.now))
     }
@@ -55,6 +56,7 @@ impl Reader<'_> {
     /// An error if the volume of one of these PVCs would keep the pods of another user out (H-134).
     pub(super) async fn volume_against_switch(
         &self,
+        seen: &Observed,
         claims: Vec<&Seen<ClaimFact>>,
     ) -> anyhow::Result<Option<ValidationError>> {
         let volumes = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
@@ -63,7 +65,7 @@ impl Reader<'_> {
             let volume = found.with_context(|| format!("cannot read the volume of PVC {}", claim.name))?;
             let Some(volume) = volume.and_then(|it| it.spec) else { continue };
             let policy = self.fs_group_policy(volume.csi.as_ref().map(|csi| &*csi.driver)).await?;
-            if let Some(error) = switch::volume_error(&claim.name, &volume, policy.as_deref()) {
+            if let Some(error) = switch::volume_error(seen, &claim.name, &volume, policy.as_deref()) {
                 return Ok(Some(error));
             }
         }

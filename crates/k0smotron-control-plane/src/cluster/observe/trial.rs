@@ -41,7 +41,9 @@ impl Reader<'_> {
             return Ok(Some(known));
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
-        if let Some(error) = Box::pin(self.volume_against_switch(switch::claims_to_hand_over(seen))).await? {
+        if let Some(error) =
+            Box::pin(self.volume_against_switch(seen, switch::claims_to_hand_over(seen))).await?
+        {
             return Ok(Some(self.hosted.remember_trial(seen, Some(error), RETRY)));
         }
         for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {

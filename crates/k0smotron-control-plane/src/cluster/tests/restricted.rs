@@ -199,8 +199,27 @@ fn h134_only_volumes_that_change_hands_must_honour_fs_group() {
         (csi("", "ReadWriteMany"), Some("File"), false),
         (csi("", "ReadWriteMany"), None, false),
     ] {
-        let error = switch::volume_error("a", &serde_json::from_value(volume.clone()).unwrap(), policy);
+        let error = switch::volume_error(
+            &with_spec(ETCD),
+            "a",
+            &serde_json::from_value(volume.clone()).unwrap(),
+            policy,
+        );
         assert_eq!(error.is_some(), is_refused, "{volume} {policy:?}");
+    }
+}
+
+#[test]
+fn h134_a_refused_switch_advises_a_snapshot_only_if_the_storage_has_them() {
+    let volume = serde_json::from_value(json!({"hostPath": {"path": "/a"}})).unwrap();
+    for (storage, has_snapshots) in [
+        ("{}", true),
+        ("{type: nats}", false),
+        ("{type: kine, kine: {dataSourceSecretName: database}}", false),
+    ] {
+        let seen = with_spec(&format!("storage: {storage}"));
+        let remedy = switch::volume_error(&seen, "a", &volume, None).unwrap().remedy;
+        assert_eq!(remedy.contains("Snapshot"), has_snapshots, "{remedy}");
     }
 }
 

@@ -87,6 +87,7 @@ pub fn claims_to_hand_over(seen: &Observed) -> Vec<&Seen<ClaimFact>> {
 /// An error if the kubelet does not apply `fsGroup` to the volume of such a PVC. `policy` is the `fsGroupPolicy` of its CSI
 /// driver, if that is known.
 pub fn volume_error(
+    seen: &Observed,
     claim: &str,
     volume: &PersistentVolumeSpec,
     policy: Option<&str>,
@@ -104,9 +105,10 @@ pub fn volume_error(
         (_, Some(_)) => "nfs",
         _ => volume.csi.as_ref().filter(is_ignored)?.driver.as_str(),
     };
+    let instead = if seen.spec.backup_source().is_ok() { "restore a Snapshot into" } else { "create" };
     let remedy = format!(
         "cannot change, because the {kind} volume of PVC {claim} ignores fsGroup, so the new pods could not open their \
-         data; set it back, and restore a Snapshot into a new cluster instead"
+         data; set it back, and {instead} a new cluster with the other setting instead"
     );
     Some(ValidationError::new(FIELD, "", remedy))
 }
