@@ -72,6 +72,20 @@ impl PodFact {
         self.has_exited() || self.last_failure.is_some()
     }
 
+    /// Whether etcd has last failed because it could not reach its peers, or they had other members. That is usual while a
+    /// member joins. etcd puts "discovery failed" before every error of its start, so these words alone tell nothing.
+    pub(crate) fn has_failed_to_join(&self) -> bool {
+        const ERRORS: [&str; 4] = [
+            "cannot fetch cluster info",
+            "error validating peerURLs",
+            "has already been bootstrapped",
+            "failed to resolve",
+        ];
+        self.cause().is_some_and(|cause| {
+            cause.contains("discovery failed") && ERRORS.iter().any(|error| cause.contains(error))
+        })
+    }
+
     /// Whether a container has run and failed.
     pub fn has_exited(&self) -> bool {
         self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))

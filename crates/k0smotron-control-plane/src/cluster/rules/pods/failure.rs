@@ -39,12 +39,12 @@ pub fn of(seen: &Observed, which: Set, former: &Value) -> Option<String> {
     let displaces_etcd = needs_etcd && has_grown && etcd_lacks_room(seen);
     let pod = set.fact.updated(pods).find(|pod| {
         let is_late = deadline(seen, pods, pod).is_some_and(|at| at <= seen.now)
-            && !(lacks_peers && pod.fact.running_since.is_some());
+            && !(lacks_peers && (pod.fact.running_since.is_some() || pod.fact.has_failed_to_join()));
         let was_ready = |member: &Seen<PodFact>| {
             member.fact.ready_since.is_some()
                 && member.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
         };
-        (pod.fact.has_crashed() || is_late)
+        ((pod.fact.has_crashed() && !pod.fact.has_failed_to_join()) || is_late)
             && pod.fact.ready_since.is_none()
             && !script::found_no_data(pod)
             && !is_held_up(pod)

@@ -12,6 +12,7 @@ use crate::cluster::objects::keyring::{KEYS, stamp};
 
 /// A flag with this word makes a container exit, and an image with it cannot be pulled.
 pub const TYPO: &str = "mistyped";
+const FAILED_JOIN: &str = "Error (exit code 1): discovery failed: cannot fetch cluster info from peer urls";
 pub const NODES: i32 = 3;
 /// The memory for all pods, in MiB.
 const BUDGET: u64 = 2000;
@@ -278,6 +279,7 @@ impl World {
     }
 
     fn run_kubelet(&mut self, pod: &mut Seen<PodFact>) {
+        pod.fact.last_failure.take_if(|_| pod.fact.ready_since.is_some());
         if pod.deleting || self.is_cut_off(pod) || pod.fact.running_since.is_some() {
             return;
         }
@@ -308,6 +310,9 @@ impl World {
             self.processes.get_mut(&pod.uid).unwrap().quota =
                 capacity.map_or(2048, |it| ((it - 256) / 3).min(2048));
             (pod.fact.running_since, pod.fact.problem) = (Some(now), None);
+            // The peers of a new member refuse it until its name resolves.
+            let joins = self.etcd.members.iter().any(|it| it.name == pod.name && it.learner && !it.started);
+            pod.fact.last_failure = joins.then(|| FAILED_JOIN.to_owned());
         }
     }
 }
