@@ -5,6 +5,7 @@ mod etcd;
 pub mod events;
 mod hazards;
 mod health;
+mod held;
 pub mod patience;
 mod quorum;
 mod recovery;

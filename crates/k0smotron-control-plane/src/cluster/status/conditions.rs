@@ -347,7 +347,11 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         let message = announcement.map(|text| text + held).unwrap_or_default();
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
-    let message = if surges {
+    let has_second_pod =
+        seen.pods.iter().any(|pod| pod.ordinal() == Some(1) && pod.fact.ready_since.is_some());
+    let message = if surges && has_second_pod {
+        format!("a second pod serves until the only replica has restarted{held}")
+    } else if surges {
         format!(
             "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
         )
@@ -360,7 +364,12 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
     };
     let why = pod_problem(&situation.seen.pods).map(|why| format!("; {why}")).unwrap_or_default();
-    Condition::new(up_to_date::TYPE, false, up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, message + &why)
+    Condition::new(
+        up_to_date::TYPE,
+        false,
+        up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE,
+        message + &why + &super::held::remark(situation),
+    )
 }
 
 fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {

@@ -5,6 +5,8 @@ use super::world::{changed, effects, named, reconciled, running};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::pods::rollback;
+use crate::cluster::situation::Situation;
 
 const ONE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}";
 const IN_PLACE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: false}";
@@ -236,4 +238,65 @@ fn h98_a_typo_that_is_taken_back_heals_beside_deleted_pvcs_unless_the_pod_has_on
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-2"]);
     seen.claims[2].deleting = true;
     assert!(!plan(&seen).disruptive);
+}
+
+#[test]
+fn a_rollout_that_etcd_holds_says_so() {
+    let message = |seen: &Observed| condition(&plan(seen), "ControlPlaneUpToDate").message.clone();
+    let mut seen = with_second_pod(CRASH);
+    seen.pods[1].fact.problem = None;
+    assert!(message(&seen).contains("as soon as a second pod is Ready"));
+    seen.pods[1].fact.ready_since = Some(seen.now);
+    let surged = later(seen, 60);
+    let changes = [[IN_PLACE, LARGER].concat(), IN_PLACE.replace("replicas: 3", "replicas: 3, args: [--a]")];
+    for mut seen in changes.map(|spec| changed(settled(IN_PLACE), &spec)).into_iter().chain([surged]) {
+        assert!(plan(&seen).disruptive && !message(&seen).contains("EtcdHealthy"));
+        let member = &mut seen.etcd_pods[0].fact;
+        (member.ready_since, member.unready_since) = (None, Some(seen.now));
+        member.revision.clone_from(&seen.etcd.as_ref().unwrap().fact.update_revision);
+        let held = message(&seen);
+        assert!(!plan(&seen).disruptive && !held.contains("as soon as"), "{held}");
+        assert!(
+            held.ends_with("until all members of etcd are Ready; see the condition EtcdHealthy"),
+            "{held}"
+        );
+    }
+}
+
+#[test]
+fn a_member_that_fails_to_join_says_nothing_against_its_template_before_the_deadline() {
+    let etcd = |seen: &Observed| seen.etcd.clone().unwrap().fact;
+    let returns =
+        |seen: &Observed| rollback::is_rolled_back(&Situation::of(seen).unwrap().etcd_template.unwrap());
+    let before = changed(settled(ONE), &ONE.replace("replicas: 3", "replicas: 3, args: [--harmless]"));
+    for (error, is_blamed) in [
+        ("cannot fetch cluster info from peer urls: could not retrieve cluster information", false),
+        ("error validating peerURLs {ClusterID:1 Members:[]}: member count is unequal", false),
+        ("member 1 has already been bootstrapped", false),
+        (
+            "--initial-cluster has a but missing from --initial-advertise-peer-urls=b (failed to resolve b)",
+            false,
+        ),
+        // etcd has the same heading for every error of its start.
+        ("listen tcp 0.0.0.0:2379: bind: address already in use", true),
+    ] {
+        let failure = format!("Error (exit code 1): discovery failed: {error}");
+        let crashes = failing(&before, &etcd(&before), "kmc-one-etcd-2", &failure);
+        let mut runs_again = crashes.clone();
+        (runs_again.fact.last_failure, runs_again.fact.running_since) =
+            (runs_again.fact.problem.take(), Some(before.now));
+        for pod in [crashes, runs_again] {
+            let mut seen = before.clone();
+            seen.etcd_pods[2] = pod;
+            let reason = condition(&plan(&seen), "ControlPlaneUpToDate").reason.clone();
+            assert_eq!(reason == "RolloutStalled", is_blamed, "{error}");
+            seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
+            assert_eq!(returns(&seen), is_blamed, "{error}");
+            // A flag can keep a member from its peers too, unless those are missing.
+            let mut seen = later(seen, 600);
+            assert!(returns(&seen), "{error}");
+            seen.etcd_pods.drain(..2);
+            assert_eq!(returns(&seen), is_blamed, "{error}");
+        }
+    }
 }
