@@ -82,6 +82,12 @@ impl Connection {
         Answer::read(&peer.request(Method::GET, HASH, "/members/hashkv", &json!({})).await?)
     }
 
+    /// The members that the one in a pod last knew. That needs no quorum, so the list may be outdated.
+    pub async fn known_members(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<MemberList> {
+        let peer = Self::at(PEER_PORT, pod, identity).await?;
+        MemberList::read_of_peer(peer.request(Method::GET, TIMEOUT, "/members", &json!({})).await?)
+    }
+
     async fn at(port: u16, pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
         let ip = pod.fact.ip.as_ref().with_context(|| format!("pod {} has no address", pod.name))?;
         let encode = |bytes: &[u8]| {

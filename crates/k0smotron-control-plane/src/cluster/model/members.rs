@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::record::MOST_RECORDED;
 
@@ -42,6 +42,15 @@ impl MemberList {
             cluster: hex_id(&list.header.cluster_id),
             members: list.members.into_iter().map(|member| member.read(leader)).collect(),
         })
+    }
+
+    /// From the answer at the port for peers, which has the ids as numbers, and names neither cluster nor leader.
+    pub(crate) fn read_of_peer(mut members: Value) -> anyhow::Result<Self> {
+        for member in members.as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
+            let id = member.remove("id").unwrap_or_default();
+            member.insert("ID".to_owned(), id.to_string().into());
+        }
+        Self::read(json!({"header": {}, "members": members}), &Value::Null)
     }
 }
 
@@ -133,8 +142,6 @@ pub(crate) fn decimal_id(hex: &str) -> anyhow::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
@@ -142,6 +149,18 @@ mod tests {
         let read =
             |count| MemberList::read(json!({"header": {}, "members": vec![json!({}); count]}), &Value::Null);
         assert!(read(8).is_ok() && read(2000).is_err());
+    }
+
+    #[test]
+    fn the_list_for_peers_has_the_same_members() {
+        let list = MemberList::read_of_peer(json!([
+            {"id": 10_501_334_649_042_878_790_u64, "peerURLs": ["https://e-0.e:2380"], "name": "e-0", "clientURLs": ["any"]},
+            {"id": 255, "peerURLs": ["https://e-1.e:2380"], "isLearner": true},
+        ]));
+        let found =
+            list.unwrap().members.into_iter().map(|it| format!("{} {} {}", it.name, it.id, it.learner));
+        assert_eq!(found.collect::<Vec<_>>(), ["e-0 91bc3c398fb3c146 false", "e-1 ff true"]);
+        assert!(MemberList::read_of_peer(json!({"error": "any"})).is_err());
     }
 
     #[test]

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::facts::{PodFact, Seen};
+use super::members::Member;
 use super::names::Names;
 use super::observed::Observed;
 use super::record::Record;
@@ -14,11 +15,13 @@ use super::record::Record;
 /// The field of `members.json` with the recovery, so that one write changes both it and the members.
 const FIELD: &str = "recovery";
 
-/// The facts. Both are empty while etcd has a quorum.
+/// The facts. All are empty while etcd has a quorum.
 #[derive(Clone, Debug, Default)]
 pub struct QuorumFacts {
     /// By the names of the pods that have answered; `None` if none was asked.
     pub answers: Option<BTreeMap<String, Answer>>,
+    /// If there is no record: the members that each pod knows, by the names of the pods that have answered.
+    pub views: BTreeMap<String, Vec<Member>>,
     /// The pods that work on the survivor's volume.
     pub pods: Vec<Seen<PodFact>>,
 }

@@ -14,6 +14,9 @@ pub const MOST_RECORDED: usize = 32;
 /// They also repeat each name many times.
 const LONGEST_TEXT: usize = 32 * 1024;
 
+/// In place of the uid of a PVC: the member's data was gone before it was first recorded.
+pub const NO_CLAIM: &str = "none";
+
 /// Whether the etcd cluster exists already.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
@@ -113,6 +116,12 @@ impl Record {
             .map(|member| &member.name)
             .chain(self.joining.iter().map(|joining| &joining.name));
         names.filter_map(|name| ordinal(name)).map(|ordinal| ordinal + 1).max().unwrap_or_default()
+    }
+
+    /// Whether so many members have [`NO_CLAIM`] that the others are no quorum.
+    pub fn has_too_few_claims(&self) -> bool {
+        self.members.iter().filter(|member| member.claim != NO_CLAIM).count()
+            < k0s::quorum(self.members.len())
     }
 
     /// The files that tell members without data how to start, by the name of their pod. The first line is the state of

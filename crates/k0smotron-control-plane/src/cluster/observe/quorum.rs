@@ -1,30 +1,45 @@
-//! How far the members of an etcd without a quorum have got.
+//! Who the members of an etcd without a quorum are, and how far they have got.
 
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
 
 use super::Reader;
-use crate::cluster::clients::etcd::Connection;
+use crate::cluster::clients::etcd::{Connection, Identity};
+use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::etcd::{questions, survivor};
 use crate::cluster::rules::spec::validation;
 
 impl Reader<'_> {
     pub(super) async fn read_survivors(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if !survivor::is_looked_for(seen) {
+        let lacks_record = survivor::lacks_record(seen);
+        if !lacks_record && !survivor::is_looked_for(seen) {
             return Ok(());
         }
         let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
-        let mut answers = BTreeMap::new();
-        if let Some(identity) = self.hosted.etcd_identity(seen, &wanted).await? {
-            let running =
-                questions::reachable(seen).into_iter().filter(|pod| pod.fact.running_since.is_some());
-            let all = running
-                .map(async |pod| Some((pod.name.clone(), Connection::progress(pod, &identity).await.ok()?)));
-            answers.extend(join_all(all.collect::<Vec<_>>()).await.into_iter().flatten());
+        let identity = self.hosted.etcd_identity(seen, &wanted).await?;
+        let mut running = questions::reachable(seen);
+        running.retain(|pod| pod.fact.running_since.is_some());
+        if lacks_record {
+            let lists = answers(&running, identity.as_ref(), Connection::known_members).await;
+            seen.recovery.quorum.views = lists.into_iter().map(|(pod, list)| (pod, list.members)).collect();
+        } else {
+            seen.recovery.quorum.answers =
+                Some(answers(&running, identity.as_ref(), Connection::progress).await);
         }
-        seen.recovery.quorum.answers = Some(answers);
         Ok(())
     }
+}
+
+/// Asks all pods at the same time, and returns the answers by their names.
+async fn answers<'a, T, F: Future<Output = anyhow::Result<T>>>(
+    pods: &[&'a Seen<PodFact>],
+    identity: Option<&'a Identity>,
+    ask: fn(&'a Seen<PodFact>, &'a Identity) -> F,
+) -> BTreeMap<String, T> {
+    let Some(identity) = identity else { return BTreeMap::new() };
+    let questions: Vec<_> = pods.iter().map(|pod| ask(pod, identity)).collect();
+    let all = join_all(questions).await;
+    pods.iter().zip(all).filter_map(|(pod, answer)| Some((pod.name.clone(), answer.ok()?))).collect()
 }

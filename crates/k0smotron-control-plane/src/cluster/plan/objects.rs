@@ -20,7 +20,7 @@ use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::restricted::POD_USER;
 use crate::cluster::objects::{etcd, manifests, routes, script, service, survivor};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
-use crate::cluster::rules::etcd::survivor::is_looked_for;
+use crate::cluster::rules::etcd::survivor::{is_looked_for, lacks_record};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, retention, self_growth};
@@ -130,7 +130,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         // The last valid spec may be older than a policy, and would widen it.
         Part::Policy | Part::EtcdPolicy => {
             let policy = build().filter(|it| seen.followed.is_current() || seen.lacks(it))?;
-            let asks_peers = *part == Part::EtcdPolicy && is_looked_for(seen);
+            let asks_peers = *part == Part::EtcdPolicy && (is_looked_for(seen) || lacks_record(seen));
             Some(Effect::apply(if asks_peers { survivor::admit_manager(policy) } else { policy }))
         }
         Part::EtcdPeers | Part::EtcdClients => {

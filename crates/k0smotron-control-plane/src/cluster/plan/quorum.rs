@@ -10,6 +10,7 @@ use serde_json::json;
 use super::{ClusterPlan, SOON, annotate_cluster, disrupt};
 use crate::cluster::model::quorum::{QuorumStep, Stage};
 use crate::cluster::objects::{etcd, survivor};
+use crate::cluster::rules::etcd::survivor::lacks_record;
 use crate::cluster::rules::permits::Permit;
 use crate::cluster::situation::Situation;
 
@@ -52,5 +53,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, Situation { seen, .. }: &Situati
     if plan.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST) {
         let is_known = seen.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
         plan.next = plan.next.or_sooner(if is_known { ASK_AGAIN } else { SOON });
+    } else if lacks_record(seen) {
+        plan.next = plan.next.or_sooner(ASK_AGAIN);
     }
 }

@@ -59,7 +59,11 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     }
     let was_scaling = cluster_api::conditions::find(&seen.status.conditions, type_)
         .is_some_and(|it| it.reason == etcd_healthy::SCALING || it.reason == etcd_healthy::INSPECTING);
-    if !down.is_empty() && membership.is_about_to_be_ready(&down) && was_scaling {
+    if !down.is_empty()
+        && membership.is_about_to_be_ready(&down)
+        && was_scaling
+        && !record.has_too_few_claims()
+    {
         let message = format!("new members are about to be Ready: {}", down.join(", "));
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
@@ -152,7 +156,11 @@ fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -
             .iter()
             .filter(|it| it.fact.ready_since.is_some())
             .all(|it| it.fact.revision != pod.fact.revision);
-        is_new && former_works && pod.fact.has_crashed() && !script::found_no_data(pod)
+        is_new
+            && former_works
+            && pod.fact.has_crashed()
+            && !pod.fact.has_failed_to_join()
+            && !script::found_no_data(pod)
     };
     let pod = pods.iter().find(|pod| pod.name == first.name);
     if is_refused || pod.is_some_and(|pod| pod.fact.lacks_image() || fails_with_new_template(pod)) {

@@ -185,6 +185,8 @@ impl World {
             record: self.record.clone(),
             replicas: self.replicas,
             live: None,
+            views: [].into(),
+            is_overdue: false,
             pods: ordinals()
                 .map(|ordinal| Pod {
                     name: Self::name(ordinal),
@@ -203,6 +205,7 @@ impl World {
                         pod: Self::name(ordinal),
                         uid: volume.uid.to_string(),
                         lost: volume.is_stranded,
+                        is_blank: false,
                         deleting: false,
                     })
                 })

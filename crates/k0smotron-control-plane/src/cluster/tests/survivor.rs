@@ -8,9 +8,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::settled::{ETCD, condition, settled};
-use super::world::{applied, effects, named, noon, reconciled, wanted};
-use crate::cluster::model::facts::PodFact;
+use super::settled::{ETCD, condition, later, settled, three_members};
+use super::world::{
+    applied, effects, exposed, named, noon, reconciled, running, wanted, with_keys, with_spec,
+};
+use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::Host;
 use crate::cluster::model::quorum::{Answer, QuorumRecovery, Stage};
@@ -168,6 +170,74 @@ fn the_manager_reaches_the_peer_port_only_while_the_quorum_is_lost() {
             .contains("managers")
     };
     assert_eq!([settled(&spec), without_quorum(&spec, &[])].map(admits), [false, true]);
+}
+
+/// A new cluster on these PVCs of a former one. Its pods run, and only the last of these members answers.
+fn on_kept_claims(spec: &str, kept: &[usize]) -> Observed {
+    let mut seen = later(exposed(with_keys(with_spec(spec))), 3600);
+    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    seen.claims = kept.iter().map(|ordinal| settled(ETCD).claims[*ordinal].clone()).collect();
+    let mut seen = running(reconciled(seen));
+    seen.pods.clear();
+    for pod in &mut seen.etcd_pods {
+        (pod.fact.ready_since, pod.created) = (None, Some(seen.now));
+    }
+    let last = format!("kmc-one-etcd-{}", kept.last().unwrap());
+    seen.recovery.quorum.views = [(last, three_members().members)].into();
+    seen
+}
+
+/// The problems of the members in the offer, once the last one has answered.
+fn problems(seen: Observed) -> Vec<String> {
+    let (mut seen, lost) = (reconciled(seen), without_quorum(ETCD, &[(2, 70)]));
+    (seen.status.conditions, seen.recovery) = (lost.status.conditions, lost.recovery);
+    let found = offer(&seen);
+    assert_eq!(found.survivor.as_deref(), Some("kmc-one-etcd-2"));
+    found.members.into_iter().filter_map(|it| it.problem).collect()
+}
+
+#[test]
+fn h124_too_few_kept_pvcs_are_a_lost_quorum_at_once() {
+    for kept in [0, 2] {
+        let mut seen = reconciled(on_kept_claims(ETCD, &[kept]));
+        seen.status.conditions = without_quorum(ETCD, &[]).status.conditions;
+        seen.status.conditions[0].reason = "Scaling".into();
+        let next = plan(&seen);
+        let health = condition(&next, "EtcdHealthy");
+        assert!(health.reason == "QuorumLost" && health.message.contains("k0smotron recover"), "{health:?}");
+        assert!(seen.etcd_record().unwrap().files("peers").is_empty(), "a member may start without data");
+    }
+    assert_eq!(problems(on_kept_claims(ETCD, &[2])), ["its volume is lost"; 2]);
+}
+
+#[test]
+fn h124_a_kept_pvc_that_does_not_answer_has_its_time_and_is_not_called_lost() {
+    let mut rebound = on_kept_claims(ETCD, &[2]);
+    rebound.claims.iter_mut().find(|it| it.name.ends_with("-1")).unwrap().fact.is_prefilled = true;
+    for mut seen in [on_kept_claims(ETCD, &[1, 2]), rebound] {
+        assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, "Inspecting");
+        assert_eq!(reconciled(seen.clone()).etcd_record(), None);
+        seen.status.conditions = without_quorum(ETCD, &[]).status.conditions;
+        seen.status.conditions[0].reason = "MembershipUnknown".into();
+        let found = problems(seen);
+        assert!(found[0] == "its volume is lost" && found[1].contains("may have newer data"), "{found:?}");
+    }
+}
+
+#[test]
+fn h124_a_kept_pvc_that_the_survivor_does_not_know_is_shown_too() {
+    let mut seen = on_kept_claims(ETCD, &[2]);
+    let later_member = settled(ETCD).claims.remove(0);
+    seen.claims.push(Seen { name: "etcd-data-kmc-one-etcd-3".into(), uid: "later".into(), ..later_member });
+    assert!(problems(seen)[2].contains("may have newer data"));
+}
+
+#[test]
+fn the_manager_reaches_the_peer_port_while_it_has_no_record() {
+    let mut seen = on_kept_claims(&format!("{ETCD}\nnetworkPolicy: {{enabled: true}}"), &[1, 2]);
+    seen.operator.namespace = Some("managers".into());
+    let policy = applied(&seen, ("NetworkPolicy", "kmc-one-etcd"));
+    assert!(policy["spec"]["ingress"][1].to_string().contains("managers"), "{policy}");
 }
 
 /// Each command of the script in turn ends it, as a killed container would. The substitute for etcdutl appends a line.

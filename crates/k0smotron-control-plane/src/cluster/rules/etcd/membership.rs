@@ -5,12 +5,15 @@
 
 mod new_record;
 mod observed;
+mod presumed;
 mod step;
+
+use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::model::members::MemberList;
+use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::record::{Phase, Record, RecordedMember};
 
 pub use step::{DATA_LOST, MemberStep};
@@ -51,6 +54,8 @@ pub struct Claim {
     pub uid: String,
     /// Its volume does not exist any more, or has left with its node.
     pub lost: bool,
+    /// It was created empty beside the PVCs of a former cluster. That tells something only until there is a record.
+    pub is_blank: bool,
     /// It is being deleted.
     pub deleting: bool,
 }
@@ -71,6 +76,10 @@ pub struct Membership {
     pub replicas: Option<i32>,
     /// The member list; `None` if etcd was not asked or did not answer.
     pub live: Option<MemberList>,
+    /// Without a record and a quorum: the members that each pod knows, by the names of the pods that have answered.
+    pub views: BTreeMap<String, Vec<Member>>,
+    /// The members have had their time to form a quorum and be recorded.
+    pub is_overdue: bool,
     /// The pods.
     pub pods: Vec<Pod>,
     /// The PVCs.

@@ -11,6 +11,8 @@ use super::membership::Membership;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::Answer;
 use crate::cluster::model::record::Record;
+use crate::cluster::rules::from_go::go_template;
+use crate::cluster::rules::mode;
 use crate::cluster::rules::permits::Blocker;
 
 /// Whether fewer members are Ready than a quorum needs.
@@ -18,6 +20,15 @@ pub fn lacks_quorum(seen: &Observed, record: &Record) -> bool {
     let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
     let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
     voters.count() < quorum(record.members.len())
+}
+
+/// Whether each member is asked for the others, because neither a record nor a quorum tells who they are.
+pub fn lacks_record(seen: &Observed) -> bool {
+    !seen.etcd_pods.is_empty()
+        && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
+        && seen.etcd_record().is_none()
+        && !mode::is_down(seen)
+        && !go_template::is_in_etcd(seen)
 }
 
 /// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so

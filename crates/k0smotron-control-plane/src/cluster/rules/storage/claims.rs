@@ -57,6 +57,17 @@ pub fn bring_a_database(seen: &Observed) -> bool {
     with_data.any(|it| are_reused(seen) || owners::is_restored(seen, it))
 }
 
+/// Whether the StatefulSet of etcd has created this PVC for a cluster that is to start on kept ones, and has no mark of having
+/// served. A pod may be Ready before the members are first recorded, but the mark comes with that record.
+pub fn is_blank(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
+    let since = seen.etcd.as_ref().and_then(|set| set.created);
+    are_reused(seen)
+        && seen.origin.served().is_none()
+        && !claim.fact.is_prefilled
+        && since.is_some()
+        && claim.created >= since
+}
+
 /// The PVCs that must go before a restore: the cluster's own, and any that a restored replica would mount.
 pub fn replaced_by_restore<'a>(
     seen: &'a Observed,

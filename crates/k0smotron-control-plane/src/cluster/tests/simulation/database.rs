@@ -164,7 +164,8 @@ impl World {
         if !self.volumes.contains_key(&claim) {
             let record =
                 self.api.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));
-            let record = record.unwrap_or_else(|| Record::of_new_cluster(pod.stem(), 1));
+            let of_sqlite = || (!self.has_etcd()).then(|| Record::of_new_cluster(pod.stem(), 1));
+            let Some(record) = record.or_else(of_sqlite) else { return };
             let Some(file) = record.files("").remove(&pod.name) else { return };
             if file.starts_with("new") && self.etcd.members.is_empty() {
                 self.etcd.members =

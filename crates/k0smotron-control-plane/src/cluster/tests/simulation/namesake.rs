@@ -7,15 +7,18 @@ use serde_json::json;
 use super::super::world::{exposed, named};
 use super::database::Etcd;
 use super::manager::Manager;
-use super::story::{Budget, Event, Story};
+use super::story::{Budget, Event, Shape, Story};
 use super::world::World;
 use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::secrets::{KEEP_WITH_DATA, kept_entries};
 use crate::cluster::rules::storage::kept_cas;
 
 /// How the uid of the new cluster begins.
 const NAMESAKE: &str = "namesake";
+/// In place of a list of ordinals.
+const ALL: &[i32] = &[];
 
 fn secret_name(ca: CertificateType) -> String {
     format!("one-{}", ca.as_str())
@@ -69,6 +72,13 @@ impl World {
     /// Deletes the cluster, and creates it again: on the kept PVCs, where it must serve the data with the same CAs, or
     /// empty, where it must have none of them.
     pub fn delete_and_create_again(&mut self) {
+        let kept = self.choose::<&[i32]>("kept PVCs", &[ALL, ALL, ALL, &[0], &[2], &[0, 1], &[1, 2]]);
+        let reuses = self.choose("reuse", &[true, true, false]);
+        self.create_again(reuses.then_some(kept));
+    }
+
+    /// `kept` has the ordinals of the PVCs that the user keeps for the new cluster, if it reuses any.
+    fn create_again(&mut self, kept: Option<&[i32]>) {
         let cas = self.api.storage().cas();
         let before: Vec<_> = cas.iter().map(|ca| self.certificate_of(*ca)).collect();
         // Halfway through a replacement, either set of CAs is right.
@@ -78,8 +88,10 @@ impl World {
             return;
         }
         self.collect_garbage();
-        let reuses = self.safety().has_durable_data && self.choose("reuse", &[true, true, false]);
-        if reuses {
+        let kept = kept.filter(|_| self.safety().has_durable_data);
+        let reuses = kept.is_some();
+        if let Some(kept) = kept {
+            self.keep_only(kept);
             self.pass(150);
             self.require(self.processes.is_empty(), "the namesake takes the PVCs unasked");
             self.warnings.retain(|it| !it.starts_with("VolumesOfFormerCluster"));
@@ -95,6 +107,18 @@ impl World {
             let is_same = self.certificate_of(ca) == before;
             self.require(is_same || !reuses || !are_settled, "kept data has lost a CA");
             self.require(!is_same || reuses, "an empty cluster has an old CA");
+        }
+    }
+
+    /// Deletes the other PVCs, unless one of these has no voter's data. The user then accepts a recovery.
+    fn keep_only(&mut self, ordinals: &[i32]) {
+        let has_data = |kept: &i32| {
+            self.voters()
+                .any(|it| ordinal(&it.name) == Some(*kept) && it.started && self.volume_of(it).is_some())
+        };
+        if self.has_etcd() && ordinals.iter().all(has_data) && ordinals != ALL {
+            self.api.claims.retain(|claim| ordinals.iter().any(|kept| claim.ordinal() == Some(*kept)));
+            self.survival.is_wanted = true;
         }
     }
 
@@ -137,4 +161,32 @@ fn stories_that_end_with_a_deletion_keep_the_cas_with_the_data() {
     for story in (first..first + 12).map(|number| Story::of(number * 16 + 15)) {
         assert!(super::violation(&story, None).is_none(), "{}", super::explain(story, true));
     }
+}
+
+#[test]
+fn h124_a_namesake_gets_its_data_from_any_of_the_pvcs_and_needs_a_recovery_only_without_a_quorum() {
+    let cases: [(i32, &[i32], u32); 9] = [
+        (3, ALL, 0),
+        (3, &[2], 1),
+        (3, &[0], 1),
+        (3, &[1, 2], 0),
+        (3, &[0, 1], 0),
+        (5, &[3], 1),
+        (5, &[0], 1),
+        (5, &[1, 4], 1),
+        (5, &[0, 2, 3], 0),
+    ];
+    let mut failures = Vec::new();
+    // With the second seed, an API server is Ready before the manager has recorded the members.
+    for (seed, (members, kept, recoveries)) in cases.into_iter().map(|it| (1, it)).chain([(1247, cases[3])]) {
+        let shape = Shape { replicas: 1, members };
+        let mut world = World::before(&Story { seed, shape, budget: Budget::Unlimited, events: Vec::new() });
+        world.create_again(Some(kept));
+        if world.violation.is_some() || world.survival.recoveries != recoveries {
+            let found = world.violation.unwrap_or_default();
+            failures
+                .push(format!("{kept:?} of {members}: {} recoveries; {found}", world.survival.recoveries));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

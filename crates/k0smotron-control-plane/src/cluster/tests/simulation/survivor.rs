@@ -16,7 +16,7 @@ use crate::cluster::model::facts::PodFact;
 use crate::cluster::model::members::Member;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::Answer;
-use crate::cluster::rules::etcd::survivor::is_looked_for;
+use crate::cluster::rules::etcd::survivor::{is_looked_for, lacks_record};
 
 /// What happens to the members that do not survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub enum Fate {
 #[derive(Clone, Default)]
 pub struct Survival {
     /// The user confirms each offer.
-    is_wanted: bool,
+    pub is_wanted: bool,
     /// The uids of the stalled pods, and when they work again.
     stalled: Vec<(String, Timestamp)>,
     /// The last write of the most advanced member that has answered the manager.
@@ -37,7 +37,7 @@ pub struct Survival {
     /// The new etcd has not served yet.
     awaits_api: bool,
     /// How many new ones there have been.
-    recoveries: u32,
+    pub recoveries: u32,
 }
 
 impl World {
@@ -57,6 +57,11 @@ impl World {
     }
 
     pub fn ask_survivors(&mut self, seen: &mut Observed) {
+        if lacks_record(seen) {
+            let running = self.etcd.members.iter().filter(|it| self.pod_of(it).is_some());
+            seen.recovery.quorum.views =
+                running.map(|it| (it.name.clone(), self.etcd.members.clone())).collect();
+        }
         if !is_looked_for(seen) {
             return;
         }

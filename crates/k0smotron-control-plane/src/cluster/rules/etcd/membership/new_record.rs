@@ -29,6 +29,9 @@ impl Membership {
         // started had no other PVC before.
         let present = |member: &Member| {
             let runs = self.ready(&member.name) || (bootstrapping.is_some() && member.started);
+            if !runs && before.is_none() && !self.is_kept {
+                return self.unproven_claim(&member.name);
+            }
             let claim = self.claims.iter().find(|claim| runs && claim.pod == member.name && !claim.lost);
             claim.map(|claim| claim.uid.clone()).unwrap_or_default()
         };

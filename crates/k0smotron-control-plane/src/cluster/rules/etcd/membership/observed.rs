@@ -1,5 +1,7 @@
 //! What an observation says about the members.
 
+use api::reasons::cluster::etcd_healthy;
+use cluster_api::conditions::find;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Claim, Membership, Pod};
@@ -9,7 +11,7 @@ use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::pods::window;
-use crate::cluster::rules::storage::claims::{claims_of, is_stranger};
+use crate::cluster::rules::storage::claims::{claims_of, is_blank, is_stranger};
 
 impl Membership {
     /// Derives it from an observation.
@@ -40,6 +42,7 @@ impl Membership {
                 pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
                 uid: claim.uid.clone(),
                 lost: claim.fact.phase == "Lost" || seen.placement.stranded_claims.contains_key(&claim.name),
+                is_blank: record.is_none() && is_blank(seen, claim),
                 deleting: claim.deleting,
             });
         let delay = scale_down_delay(wanted);
@@ -47,6 +50,9 @@ impl Membership {
         Self {
             replicas: seen.etcd.as_ref().map(|etcd| etcd.fact.replicas),
             live: seen.members.as_ref().and_then(|members| members.yes().cloned()),
+            views: seen.recovery.quorum.views.clone(),
+            is_overdue: find(&seen.status.conditions, etcd_healthy::TYPE)
+                .is_some_and(|it| it.reason == etcd_healthy::MEMBERSHIP_UNKNOWN),
             pods: pods.collect(),
             claims: claims.collect(),
             replace: seen

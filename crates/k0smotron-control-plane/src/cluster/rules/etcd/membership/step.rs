@@ -71,8 +71,9 @@ impl Membership {
     /// The next step. The rules, in order:
     ///
     /// 1. There is neither a record nor data: record the members of a new etcd cluster (H-30).
-    /// 2. There is data but no record: record the members that etcd lists. If it does not answer, change nothing.
-    ///    Neither is anything changed if members have vanished that may have newer data than the others.
+    /// 2. There is data but no record: record the members that etcd lists or, without a quorum, those that one of
+    ///    them knows. If none answers, change nothing. Neither is anything changed if members have vanished that
+    ///    may have newer data than the others.
     /// 3. A new cluster starts: record it as running once a quorum has started.
     ///    The StatefulSet is kept as Go has made it: only record what etcd lists.
     /// 4. There is a learner: record it, give it a pod, and promote it. Remove it if it has not caught up after ten
@@ -138,6 +139,7 @@ impl Membership {
         }
         match &self.live {
             Some(live) if !live.members.is_empty() => MemberStep::Record(self.new_record(live, None, None)),
+            _ if let Some(record) = self.presumed_record() => MemberStep::Record(record),
             _ => MemberStep::Unknown(
                 "there is no record of the members of etcd, and none of them answers; check why its pods are not Ready"
                     .to_owned(),
