@@ -50,7 +50,7 @@ impl Writer {
         Duration::from_millis(self.shared.longest_gap_millis.swap(0, Ordering::Relaxed)).as_secs_f64()
     }
 
-    /// Stops, and checks with this client that no acknowledged write is lost. Returns their number and the longest gap.
+    /// Stops, and checks with this client that a list has every acknowledged write. Returns their number and the longest gap.
     pub async fn stop(self, client: Client) -> Result<(usize, f64)> {
         self.shared.stop.store(true, Ordering::Relaxed);
         let gap = self.longest_gap();
@@ -58,17 +58,10 @@ impl Writer {
         let api: Api<ConfigMap> = Api::namespaced(client, "default");
         let there: BTreeSet<String> =
             api.list(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();
-        let mut lost = Vec::new();
-        // With kine, a list may come from the cache of an API server that has not seen the writes of the others yet.
-        for name in acknowledged.difference(&there) {
-            match api.get_opt(name).await? {
-                Some(_) => eprintln!("{name} exists, but was not listed"),
-                None => lost.push(name),
-            }
-        }
+        let lost: Vec<_> = acknowledged.difference(&there).collect();
         ensure!(
             lost.is_empty(),
-            "{} acknowledged writes are lost: {:?}",
+            "{} acknowledged writes are not listed: {:?}",
             lost.len(),
             &lost[..lost.len().min(5)]
         );

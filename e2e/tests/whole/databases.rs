@@ -12,16 +12,31 @@ use crate::support::{
 };
 
 pub const NAME: &str = "databases";
+pub const REUSE_VOLUMES: &str = "k0smotron.io/reuse-volumes";
 
 pub async fn keep_the_data_of_their_clusters(run: &TestRun) -> Result<()> {
     let dir = run.folder(NAME)?;
     let ((_mariadb, mysql), (_nats, nats)) = (databases::mariadb(&dir).await?, databases::nats(&dir).await?);
     try_join!(on_a_data_source(run, "mariadb", &mysql, 2), on_a_data_source(run, "outer-nats", &nats, 1))?;
     let in_pods = json!({"type": "nats"});
+    leave_volumes_of_nats(run, "nats-3").await?;
     try_join!(survives(run, "nats-1", 1, &in_pods), survives(run, "nats-3", 3, &in_pods))?;
     wakes_up(run, "nats-3", 3).await?;
     try_join!(run.delete(CLUSTER, "nats-1"), run.delete(CLUSTER, "nats-3"))?;
     Box::pin(two_of_one_name_share_an_etcd(run, &databases::etcd(&dir).await?)).await
+}
+
+/// Three replicas of NATS run only in a cluster that is not new (H-151).
+pub async fn leave_volumes_of_nats(run: &TestRun, name: &str) -> Result<()> {
+    let labels = json!({"app": "k0smotron", "cluster": name, "component": "cluster"});
+    let claims = [0, 1, 2].map(|ordinal| {
+        json!({
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+            "metadata": {"name": format!("nats-data-kmc-{name}-{ordinal}"), "namespace": run.namespace, "labels": labels},
+            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+        })
+    });
+    run.apply(&claims).await
 }
 
 fn secret(run: &TestRun, name: &str, data: &Value) -> Value {
@@ -94,6 +109,7 @@ async fn survives(run: &TestRun, name: &str, replicas: i64, storage: &Value) -> 
     });
     let mut cluster = hosted(name, &spec);
     cluster["metadata"]["namespace"] = json!(run.namespace);
+    cluster["metadata"]["annotations"] = json!({REUSE_VOLUMES: "true"});
     run.apply(&[cluster]).await?;
     hosted_ready(run, name, replicas, 0).await?;
     let writer = Writer::start(workload_client(run, name).await?);

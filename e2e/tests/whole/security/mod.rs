@@ -4,6 +4,7 @@ mod access;
 mod audit;
 mod encryption;
 mod on_machines;
+mod rotations;
 
 use anyhow::{Result, bail};
 
@@ -17,6 +18,7 @@ pub async fn scenario(run: &TestRun, name: &str) -> Result<()> {
         "audit" => Box::pin(audit::run(run)).await,
         "encryption" => Box::pin(encryption::run(run)).await,
         "on-machines" => Box::pin(on_machines::run(run)).await,
+        "rotations" => Box::pin(rotations::run(run)).await,
         _ => bail!("there is no scenario {name}"),
     }
 }
