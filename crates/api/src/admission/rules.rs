@@ -78,6 +78,10 @@ fn hosted(
         _ => {}
     }
     all.extend(nats_advice(spec));
+    // Only the controller can tell a new cluster from one that returns on its volumes.
+    if spec.storage_type() == StorageType::Nats && spec.effective_replicas() > 1 {
+        all.push(format!("spec.replicas: {}", k0s::NATS_NEEDS_ONE_REPLICA));
+    }
     all.extend(spec.max_size_advice());
     all.extend(data_loss::warnings(spec));
     all.extend(super::backup::hosted(spec));

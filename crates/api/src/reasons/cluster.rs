@@ -832,7 +832,7 @@ reasons! {
 
         ENCRYPTED "Encrypted" {
             meaning: "All Secrets are stored with the newest key.",
-            next: "The former key stays for reading until the next rotation.",
+            next: "Former keys stay for reading.",
             remedy: "",
         }
         ADDING_KEY "AddingKey" {
@@ -847,7 +847,7 @@ reasons! {
         }
         REWRITING "Rewriting" {
             meaning: "The controller is storing each Secret again, with the newest key.",
-            next: "The condition becomes True, or the next rotation begins.",
+            next: "The condition becomes True.",
             remedy: "",
         }
         WAITING_FOR_SNAPSHOT "WaitingForSnapshot" {
@@ -857,7 +857,7 @@ reasons! {
         }
         REWRITE_FAILED "RewriteFailed" {
             meaning: "A Secret could not be stored again, for example because an admission webhook refuses it.",
-            next: "The controller keeps all keys, and tries again.",
+            next: "The controller tries again.",
             remedy: "In the workload cluster, repair the admission webhook or policy that refuses the \
                      update, or exempt Secrets from it until the rotation ends.",
         }
