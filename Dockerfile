@@ -1,6 +1,6 @@
 # Builds the manager image from source. It uses no BuildKit features, so Docker without buildx works too.
 # The builder needs Rust, a C compiler, a static C library and CA certificates.
-ARG BUILDER=docker.io/library/rust:1.95.0-bookworm
+ARG BUILDER=docker.io/library/rust:1.100.1-bookworm
 
 # The workspace with empty crates. It rarely changes, so the compiled dependencies stay in the layer cache.
 FROM $BUILDER AS skeleton

@@ -2,4 +2,4 @@
 // of major version 3 only if this file names that version.
 module github.com/example.invalid/k0smotron/v3
 
-go 1.26.8
+go 1.27.0

@@ -205,8 +205,12 @@ impl Servers {
         let pair = ca.issue(&template, now())?;
         let chain = vec![CertificateDer::from_pem_slice(pair.certificate.as_bytes())?];
         let private = PrivateKeyDer::from_pem_slice(pair.key.expose())?;
-        let identity =
-            Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, private)?);
+        let identity = Arc::new(
+            ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+                .with_safe_default_protocol_versions()?
+                .with_no_client_auth()
+                .with_single_cert(chain, private)?,
+        );
         let mut all = self.identities.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(all.entry(key).or_insert(identity).clone())
     }

@@ -1,6 +1,6 @@
 module k0smotron.io/e2e/conformance
 
-go 1.26.2
+go 1.27.0
 
 tool (
 	github.com/onsi/ginkgo/v2/ginkgo

@@ -1,6 +1,6 @@
 module k0smotron.io/e2e/k0s-stand-in
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/klauspost/compress v1.20.3

@@ -41,7 +41,7 @@ pub fn with_k0s_unpacked(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
 /// The launcher that was built with this program, which is in a subfolder if it is a test, or else with the manager.
 fn launcher() -> Result<PathBuf> {
     let program = std::env::current_exe()?;
-    let mut nearby = program.ancestors().skip(1).take(2).map(|folder| folder.join(LAUNCHER));
+    let mut nearby = program.ancestors().skip(1).take(5).map(|folder| folder.join(LAUNCHER));
     let path = match nearby.find(|path| path.is_file()) {
         Some(path) => path,
         None => repo::manager()?.with_file_name(LAUNCHER),

@@ -115,7 +115,7 @@ impl Reader {
             })?;
             self.line = span.start.line();
             match event {
-                Event::SequenceEnd | Event::MappingEnd => break,
+                Event::SequenceEnd { .. } | Event::MappingEnd { .. } => break,
                 event if event.is_node() => return Ok(Some(event)),
                 _ => {}
             }
@@ -127,15 +127,15 @@ impl Reader {
         let anchor = event.anchor_id();
         self.count(&Value::Null, depth)?;
         let value = match event {
-            Event::Scalar(text, style, _, tag) => self.scalar(&text, style, tag.as_deref())?,
-            Event::SequenceStart(..) => {
+            Event::Scalar { value, style, tag, .. } => self.scalar(&value, style, tag.as_deref())?,
+            Event::SequenceStart { .. } => {
                 let mut items = Vec::new();
                 while let Some(event) = self.next(events)? {
                     items.push(self.node(event, events, depth + 1)?);
                 }
                 Value::Array(items)
             }
-            Event::MappingStart(..) => self.mapping(events, depth + 1)?.into(),
+            Event::MappingStart { .. } => self.mapping(events, depth + 1)?.into(),
             alias => {
                 let value = alias.alias_id().and_then(|id| self.anchors.get(&id)).cloned();
                 let value = value.ok_or_else(|| self.error("an alias is part of its own anchor"))?;
@@ -153,7 +153,7 @@ impl Reader {
     fn scalar(&mut self, text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value, Error> {
         self.spend(text.len())?;
         let is_resolved = match tag.map(|it| it.suffix_in_namespace("tag:yaml.org,2002:")) {
-            None => style == ScalarStyle::Plain,
+            None => matches!(style, ScalarStyle::Plain { .. }),
             Some(Some(name)) if name == "binary" => {
                 let bytes = BASE64_STANDARD.decode(text.replace(['\r', '\n'], ""));
                 let bytes = bytes.map_err(|_| self.error("a !!binary value is not base64"))?;
@@ -168,7 +168,7 @@ impl Reader {
     fn mapping(&mut self, events: Events<'_, '_>, depth: usize) -> Result<Map<String, Value>, Error> {
         let (mut fields, mut written) = (Map::new(), HashSet::new());
         while let Some(event) = self.next(events)? {
-            let is_merge = event.scalar() == Some(("<<", ScalarStyle::Plain));
+            let is_merge = matches!(event.scalar(), Some(("<<", ScalarStyle::Plain { .. })));
             let key = match self.node(event, events, depth)? {
                 Value::String(key) => key,
                 key @ (Value::Bool(_) | Value::Number(_)) => key.to_string(),

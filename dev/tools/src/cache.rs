@@ -80,7 +80,7 @@ fn go_version() -> Result<String> {
     }
     let out =
         Command::new("go").args(["env", "GOVERSION", "GOOS", "GOARCH"]).env("GOTOOLCHAIN", "local").output();
-    let out = out.context("cannot run go; install Go 1.26 or newer and add it to PATH")?;
+    let out = out.context("cannot run go; install Go 1.27 or newer and add it to PATH")?;
     if !out.status.success() {
         bail!("go env: {}", String::from_utf8_lossy(&out.stderr));
     }

@@ -35,7 +35,7 @@ impl Config {
         let events = events(&text).filter(|events| suits_cloud_init(&text, events, is_template))?;
         match events.first() {
             None => return Some(Self::default()),
-            Some((Event::MappingStart(StructureStyle::Block, ..), _)) => {}
+            Some((Event::MappingStart { style: StructureStyle::Block, .. }, _)) => {}
             Some(_) => return None,
         }
         let (mut lists, mut pending, mut done) = (Vec::new(), String::new(), 0);
@@ -83,15 +83,15 @@ impl Config {
 /// The events of the only document.
 fn events(text: &str) -> Option<Vec<(Event<'_>, Span)>> {
     let mut all: Vec<_> = Parser::new_from_str(text).collect::<Result<_, _>>().ok()?;
-    let documents = all.iter().filter(|(event, _)| matches!(event, Event::DocumentStart(..))).count();
+    let documents = all.iter().filter(|(event, _)| matches!(event, Event::DocumentStart { .. })).count();
     all.retain(|(event, _)| event.is_node() || nesting(event) < 0);
     (documents <= 1).then_some(all)
 }
 
 fn nesting(event: &Event<'_>) -> i32 {
     match event {
-        Event::SequenceStart(..) | Event::MappingStart(..) => 1,
-        Event::SequenceEnd | Event::MappingEnd => -1,
+        Event::SequenceStart { .. } | Event::MappingStart { .. } => 1,
+        Event::SequenceEnd { .. } | Event::MappingEnd { .. } => -1,
         _ => 0,
     }
 }
@@ -125,8 +125,15 @@ fn bare(text: &str) -> Option<String> {
             bare.push_str(line.strip_prefix(&indentation).unwrap_or(line));
         }
     }
-    let is_same = events(&bare)?.iter().map(|it| &it.0).eq(before.iter().map(|it| &it.0));
+    let is_same = events(&bare)?.iter().map(meaning).eq(before.iter().map(meaning));
     is_same.then_some(bare)
+}
+
+/// What an event adds to the document, apart from its place in the text.
+fn meaning<'e>((event, _): &'e (Event<'_>, Span)) -> impl PartialEq + use<'e> {
+    let scalar = event.scalar().map(|(value, style)| (value, matches!(style, ScalarStyle::Plain { .. })));
+    let is_list = matches!(event, Event::SequenceStart { .. });
+    (nesting(event), is_list, scalar, event.anchor_id(), event.alias_id(), event.tag())
 }
 
 /// Whether cloud-init's stricter parser accepts it too. If not, it would drop our part of the document as well.
@@ -137,17 +144,17 @@ fn suits_cloud_init(text: &str, events: &Events<'_>, is_template: bool) -> bool 
         let from_here = span.start.byte_offset().and_then(|at| text.get(at..)).unwrap_or_default();
         match event {
             _ if event.tag().is_some_and(|tag| tag.original_handle() != "!!") => return false,
-            Event::MappingStart(..) if from_here.starts_with("{{") && !is_template => return false,
-            Event::Scalar(value, ScalarStyle::Plain, ..)
+            Event::MappingStart { .. } if from_here.starts_with("{{") && !is_template => return false,
+            Event::Scalar { value, style: ScalarStyle::Plain { .. }, .. }
                 if value == "=" || (flow > 0 && (value.contains('?') || value.starts_with(':'))) =>
             {
                 return false;
             }
-            Event::Scalar(_, style, ..) if !matches!(style, ScalarStyle::Plain) => {
+            Event::Scalar { style, .. } if !matches!(style, ScalarStyle::Plain { .. }) => {
                 quoted_tabs += source.matches('\t').count();
             }
-            Event::SequenceStart(StructureStyle::Flow, ..)
-            | Event::MappingStart(StructureStyle::Flow, ..) => flow += 1,
+            Event::SequenceStart { style: StructureStyle::Flow, .. }
+            | Event::MappingStart { style: StructureStyle::Flow, .. } => flow += 1,
             _ if flow > 0 => flow += nesting(event),
             _ => {}
         }
@@ -161,14 +168,16 @@ fn items(text: &str, entry: Range<usize>, list: &Events<'_>) -> Option<(usize, S
     let (first_line, lines) = text[entry.clone()].split_once('\n').unwrap_or((&text[entry], ""));
     match &list[0].0 {
         event if is_marked(event) || first_line.contains("{%") => None,
-        Event::Scalar(value, ScalarStyle::Plain, ..) if matches!(&**value, "" | "~" | "null") => {
+        Event::Scalar { value, style: ScalarStyle::Plain { .. }, .. }
+            if matches!(&**value, "" | "~" | "null") =>
+        {
             Some((2, String::new()))
         }
-        Event::SequenceStart(StructureStyle::Block, ..) => Some((
+        Event::SequenceStart { style: StructureStyle::Block, .. } => Some((
             lines.lines().find(|line| line.trim_start().starts_with('-'))?.find('-')?,
             lines.to_owned(),
         )),
-        Event::SequenceStart(..) => {
+        Event::SequenceStart { .. } => {
             let item = |item: &Events<'_>| {
                 let (first, end) = (item.first().filter(|it| !is_marked(&it.0))?, item.last()?);
                 let source = text.get(first.1.start.byte_offset()?..end.1.end.byte_offset()?)?;

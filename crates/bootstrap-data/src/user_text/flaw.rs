@@ -62,26 +62,26 @@ fn flaw(text: &str, is_template: bool, like_cloud_init: bool) -> Option<(usize, 
             }
         };
         let from_here = span.start.byte_offset().and_then(|at| text.get(at..)).unwrap_or_default();
-        documents += usize::from(matches!(event, Event::DocumentStart(..)));
+        documents += usize::from(matches!(event, Event::DocumentStart { .. }));
         let is_empty = event.scalar().is_some_and(|(value, _)| matches!(value, "" | "~"));
         let why = match &event {
             _ if documents > 1 => Some("begins a second YAML document"),
             _ if event.tag().is_some_and(|tag| tag.original_handle() == "!") => {
                 Some("has an unknown YAML tag")
             }
-            Event::MappingStart(..) if from_here.starts_with("{{") => {
+            Event::MappingStart { .. } if from_here.starts_with("{{") => {
                 Some("has a value that begins with {{ and lacks quotes")
             }
-            Event::Scalar(..) | Event::SequenceStart(..) if is_root && !is_empty => {
+            Event::Scalar { .. } | Event::SequenceStart { .. } if is_root && !is_empty => {
                 Some("begins neither a mapping of cloud-config nor a script with #!")
             }
             _ => None,
         };
         strict = strict.or(why.map(|why| (span.start.line(), why)));
-        if matches!(&event, Event::Scalar(_, style, ..) if !matches!(style, ScalarStyle::Plain)) {
+        if matches!(&event, Event::Scalar { style, .. } if !matches!(style, ScalarStyle::Plain { .. })) {
             quoted.extend(span.byte_range());
         }
-        is_root = matches!(event, Event::DocumentStart(..)) || (is_root && !event.is_node());
+        is_root = matches!(event, Event::DocumentStart { .. }) || (is_root && !event.is_node());
     }
     strict.or_else(|| Some((loose_tab(text, &quoted)?, TAB))).filter(|_| like_cloud_init)
 }

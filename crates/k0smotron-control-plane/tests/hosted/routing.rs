@@ -62,7 +62,12 @@ fn signed_by(ca: &Ca, name: &str) -> Result<Arc<ServerConfig>> {
     let pair = ca.issue(&template, reconcile::clock::now())?;
     let chain = vec![CertificateDer::from_pem_slice(pair.certificate.as_bytes())?];
     let key = PrivateKeyDer::from_pem_slice(pair.key.expose())?;
-    Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?))
+    Ok(Arc::new(
+        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(chain, key)?,
+    ))
 }
 
 fn with(field: &str, value: Value) -> Value {

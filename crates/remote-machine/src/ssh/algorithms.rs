@@ -27,6 +27,7 @@ pub(super) fn offered(host_keys: &'static [Algorithm]) -> Preferred {
     all.kex
         .to_mut()
         .splice(at..at, [kex::ECDH_SHA2_NISTP256, kex::ECDH_SHA2_NISTP384, kex::ECDH_SHA2_NISTP521]);
+    all.kex.to_mut().extend([kex::DH_G16_SHA512, kex::DH_G18_SHA512]);
     all.cipher.to_mut().push(cipher::AES_128_GCM);
     all
 }

@@ -152,13 +152,11 @@ pub(super) async fn exchange_keys(
     trust: &Trust,
     host_keys: &'static [Algorithm],
 ) -> Result<(Handle<Guard>, String), Failure> {
-    let config = client::Config {
-        keepalive_interval: Some(KEEP_ALIVE),
-        keepalive_max: 3,
-        nodelay: true,
-        preferred: algorithms::offered(host_keys),
-        ..client::Config::default()
-    };
+    let mut config = client::Config::default();
+    config.keepalive_interval = Some(KEEP_ALIVE);
+    config.keepalive_max = 3;
+    config.nodelay = true;
+    config.preferred = algorithms::offered(host_keys);
     let seen = Arc::new(Mutex::new(None));
     let guard = Guard { trust: trust.clone(), seen: seen.clone(), _via: via };
     let handshake = client::connect_stream(Arc::new(config), socket, guard);
@@ -211,7 +209,11 @@ async fn authenticate(handle: &mut Handle<Guard>, target: Peer<'_>, key: &UserKe
     };
     let result = match (&key.kind, &key.certificate) {
         (Kind::Other(private), Some(certificate)) => handle
-            .authenticate_openssh_cert(user, private.clone(), certificate.clone())
+            .authenticate_openssh_cert(
+                user,
+                PrivateKeyWithHashAlg::new(private.clone(), None),
+                certificate.clone(),
+            )
             .await
             .map_err(gone)?,
         (Kind::Other(private), None) => {

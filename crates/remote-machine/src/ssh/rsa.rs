@@ -38,13 +38,13 @@ impl RsaKey {
     /// From the format of OpenSSH. It lacks two of the numbers, which are computed.
     pub(super) fn from_openssh(pair: &RsaKeypair) -> Option<Self> {
         let (public, private) = (pair.public(), pair.private());
-        let number = |mpint: &Mpint| mpint.as_positive_bytes().map(|bytes| Zeroizing::new(bytes.to_vec()));
-        let (d, p, q) = (number(private.d())?, number(private.p())?, number(private.q())?);
+        let number = |mpint: &Mpint| Zeroizing::new(mpint.as_bytes().to_vec());
+        let (d, p, q) = (number(private.d()), number(private.p()), number(private.q()));
         let components = KeyPairComponents {
-            public_key: PublicKeyComponents { n: number(public.n())?, e: number(public.e())? },
+            public_key: PublicKeyComponents { n: number(public.n()), e: number(public.e()) },
             dP: remainder(&d, &less_one(&p)),
             dQ: remainder(&d, &less_one(&q)),
-            qInv: number(private.iqmp())?,
+            qInv: number(private.iqmp()),
             d,
             p,
             q,
@@ -53,8 +53,8 @@ impl RsaKey {
     }
 
     fn of(private: RsaKeyPair) -> Option<Self> {
-        let n = Mpint::from_positive_bytes(private.public_key().modulus().big_endian_without_leading_zero());
-        let e = Mpint::from_positive_bytes(private.public_key().exponent().big_endian_without_leading_zero());
+        let n = Mpint::from_bytes(private.public_key().modulus().big_endian_without_leading_zero()).ok()?;
+        let e = Mpint::from_bytes(private.public_key().exponent().big_endian_without_leading_zero()).ok()?;
         let public = PublicKey::from(KeyData::Rsa(RsaPublicKey::new(e, n).ok()?));
         Some(Self { private: Arc::new(private), public })
     }

@@ -138,7 +138,8 @@ fn python(source: &Path) -> Result<PathBuf> {
     let (folder, wanted) = (tools::own_cache_dir()?.join("moto"), source.join("requirements.txt"));
     let (python, installed) = (folder.join("bin/python"), folder.join("requirements.txt"));
     if std::fs::read(&installed).ok() != Some(std::fs::read(&wanted)?) {
-        testbed::debian::ensure(&["python3-venv"])?;
+        testbed::run::run("python3", &["-c", "import ensurepip, sys; sys.exit(sys.version_info < (3, 15))"])
+            .context("the simulator of AWS needs Python 3.15 with venv; put it first in PATH")?;
         testbed::run::run("python3", &["-m", "venv", "--clear", &folder.to_string_lossy()])?;
         testbed::run::run(&python, &["-m", "pip", "install", "--quiet", "-r", &wanted.to_string_lossy()])?;
         std::fs::copy(wanted, installed)?;

@@ -20,7 +20,7 @@ def user_data(encoded: str) -> Json:
     sent = base64.b64decode(encoded)
     try:
         text = gzip.decompress(sent)
-    except (OSError, EOFError, zlib.error):
+    except OSError, EOFError, zlib.error:
         text = sent
     return {"userData": text.decode(errors="replace"), "userDataBytes": len(sent)}
 
