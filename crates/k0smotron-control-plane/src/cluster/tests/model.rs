@@ -206,6 +206,7 @@ impl World {
                         uid: volume.uid.to_string(),
                         lost: volume.is_stranded,
                         is_blank: false,
+                        is_unbound: false,
                         deleting: false,
                     })
                 })

@@ -214,7 +214,10 @@ fn h124_too_few_kept_pvcs_are_a_lost_quorum_at_once() {
 fn h124_a_kept_pvc_that_does_not_answer_has_its_time_and_is_not_called_lost() {
     let mut rebound = on_kept_claims(ETCD, &[2]);
     rebound.claims.iter_mut().find(|it| it.name.ends_with("-1")).unwrap().fact.is_prefilled = true;
-    for mut seen in [on_kept_claims(ETCD, &[1, 2]), rebound] {
+    let mut unbound = on_kept_claims(ETCD, &[2]);
+    let claim = &mut unbound.claims.iter_mut().find(|it| it.name.ends_with("-1")).unwrap().fact;
+    (claim.phase, claim.volume) = ("Pending".into(), String::new());
+    for mut seen in [on_kept_claims(ETCD, &[1, 2]), rebound, unbound] {
         assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, "Inspecting");
         assert_eq!(reconciled(seen.clone()).etcd_record(), None);
         seen.status.conditions = without_quorum(ETCD, &[]).status.conditions;

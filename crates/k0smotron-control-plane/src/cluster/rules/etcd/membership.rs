@@ -56,6 +56,8 @@ pub struct Claim {
     pub lost: bool,
     /// It was created empty beside the PVCs of a former cluster. That tells something only until there is a record.
     pub is_blank: bool,
+    /// It has no volume yet, and may get a retained one.
+    pub is_unbound: bool,
     /// It is being deleted.
     pub deleting: bool,
 }

@@ -11,7 +11,7 @@ use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::pods::window;
-use crate::cluster::rules::storage::claims::{claims_of, is_blank, is_stranger};
+use crate::cluster::rules::storage::claims::{claims_of, is_blank, is_stranger, is_unused};
 
 impl Membership {
     /// Derives it from an observation.
@@ -43,6 +43,7 @@ impl Membership {
                 uid: claim.uid.clone(),
                 lost: claim.fact.phase == "Lost" || seen.placement.stranded_claims.contains_key(&claim.name),
                 is_blank: record.is_none() && is_blank(seen, claim),
+                is_unbound: is_unused(claim),
                 deleting: claim.deleting,
             });
         let delay = scale_down_delay(wanted);

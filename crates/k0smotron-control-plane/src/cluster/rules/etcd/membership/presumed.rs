@@ -19,6 +19,9 @@ impl Membership {
         let member = |(name, id): (&String, String)| {
             let claim = match self.claims.iter().find(|claim| claim.pod == *name) {
                 Some(claim) if self.views.contains_key(name) => claim.uid.clone(),
+                // Without a quorum, the volume that it will get may have the only copy of the last writes.
+                Some(claim) if claim.is_unbound => String::new(),
+                None if ordinal(name) < self.replicas => String::new(),
                 _ => self.unproven_claim(name),
             };
             RecordedMember { name: name.clone(), id, claim, ..RecordedMember::default() }
