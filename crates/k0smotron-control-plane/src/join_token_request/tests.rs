@@ -396,9 +396,7 @@ fn h81_a_request_for_a_worker_cannot_claim_the_token_of_a_controller() {
         ("worker", "usage-bootstrap-authentication", false),
         ("controller", "usage-controller-join", false),
     ] {
-        let (id, secret, description) = Default::default();
-        let found =
-            workload::TokenSecret { id, secret, description, expiration: None, usages: vec![usage.into()] };
+        let found = workload::TokenSecret { usages: vec![usage.into()], ..Default::default() };
         let request = with(json!({"request": {"spec": {"role": role}}})).request;
         assert_eq!(super::token::exceeds_role(&request, &found), exceeds, "{role} {usage}");
     }

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::ConditionStatus;
 
 use super::settled::{condition, settled};
-use super::world::{effects, with_spec};
+use super::world::{effects, follow, with_spec};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::plan::plan;
@@ -22,7 +22,7 @@ fn with_an_invalid_spec() -> Observed {
     let accepted = seen.spec.clone();
     seen.spec = with_spec(&format!("{VALID}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")).spec;
     let errors = errors(&seen);
-    accepted::follow(&mut seen, accepted, errors);
+    follow(&mut seen, accepted, errors);
     seen
 }
 
@@ -48,7 +48,7 @@ fn an_invalid_spec_removes_no_replicas() {
     let mut seen = settled(VALID);
     let errors = vec![ValidationError::new("spec", "", "the API server refuses it")];
     // The record is older than the scaling, because no spec is recorded while templates are held back.
-    accepted::follow(&mut seen, with_spec("version: v1.36.3+k0s.2").spec, errors);
+    follow(&mut seen, with_spec("version: v1.36.3+k0s.2").spec, errors);
     assert_eq!((seen.spec.effective_replicas(), seen.spec.etcd_replicas()), (3, 3));
 }
 

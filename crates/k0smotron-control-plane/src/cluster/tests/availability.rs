@@ -4,13 +4,12 @@ use jiff::SignedDuration;
 use serde_json::json;
 
 use super::settled::{ETCD, SQLITE, condition, settled, three_members};
-use super::world::{applied, changed, effects, reconciled, running, with_spec};
+use super::world::{applied, changed, effects, follow, reconciled, running, with_spec};
 use crate::cluster::model::facts::{BudgetFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::template;
 use crate::cluster::plan::plan;
-use crate::cluster::rules::spec::accepted;
 
 const WINDOW: &str = "rollout: {window: {schedule: 0 2 * * *, durationMinutes: 60}}";
 const SINGLE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: true}";
@@ -84,7 +83,7 @@ fn h26_a_second_pod_that_does_not_start_goes_when_the_change_is_reverted() {
     seen.pods[1].fact.ready_since = None;
     assert!(!plan(&seen).disruptive);
     let recorded = seen.spec.clone();
-    accepted::follow(&mut seen, recorded, Vec::new());
+    follow(&mut seen, recorded, Vec::new());
     assert_eq!(seen.spec.effective_replicas(), 1, "the second pod is not taken for a replica");
     let seen = reconciled(changed(seen, SINGLE));
     assert_eq!(replicas(&seen)[0], 1);
@@ -293,7 +292,7 @@ fn h69_a_cluster_does_not_wake_up_on_its_former_database() {
     for (secret, expected) in [("db", true), ("other", false)] {
         let invalid = with_spec(&format!("{}\nexternalAddress: 'https://a'", SQL.replace("db", secret)));
         let mut seen = Observed { spec: invalid.spec, ..asleep.clone() };
-        accepted::follow(&mut seen, with_spec(SQL).spec, invalid.errors);
+        follow(&mut seen, with_spec(SQL).spec, invalid.errors);
         assert_eq!(wakes(&seen), expected, "{secret}");
     }
 }

@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, settled};
-use super::world::{effects, with_spec};
+use super::world::{effects, follow, with_spec};
 use crate::cluster::model::storage::Credentials;
 use crate::cluster::objects::{config, sample};
 use crate::cluster::plan::plan;
-use crate::cluster::rules::spec::{accepted, validation};
+use crate::cluster::rules::spec::validation;
 
 const SQL: &str = "storage: {type: kine, kine: {dataSourceSecretName: db}}";
 
@@ -63,7 +63,7 @@ fn a_cluster_is_maintained_although_an_earlier_release_has_recorded_a_mistake() 
     let before = effects(&plan(&seen));
     seen.spec = with_spec(&format!("{ETCD}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")).spec;
     let (recorded, errors) = (seen.spec.clone(), validation::errors(&seen));
-    accepted::follow(&mut seen, recorded, errors);
+    follow(&mut seen, recorded, errors);
     assert_eq!(condition(&plan(&seen), "Reconciled").reason, "InvalidSpec");
     assert_eq!(effects(&plan(&seen)), before);
 }

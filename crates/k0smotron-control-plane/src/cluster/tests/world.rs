@@ -1,7 +1,7 @@
 //! Observations for tests: of a cluster in YAML, and of what follows when a plan has been carried out.
 
-use api::HostedCluster;
-use cluster_api::Validate as _;
+use api::{HostedCluster, HostedControlPlaneSpec};
+use cluster_api::{Validate as _, ValidationError};
 use jiff::Timestamp;
 use k0s::digest;
 use k8s_openapi::api::core::v1::Secret;
@@ -12,6 +12,7 @@ use serde_json::json;
 use workload::keys::{ISSUED_FOR, issued};
 
 use crate::cluster::act::Action;
+use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::facts::{
     ClaimFact, ConfigMapFact, PodFact, SecretFact, Seen, ServiceFact, SetFact, config_secret,
 };
@@ -20,9 +21,9 @@ use crate::cluster::model::names::Names;
 use crate::cluster::model::wanted::{Operator, Running, Wanted};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
-use crate::cluster::rules::address::exposure::{Endpoint, kubeconfig_server};
+use crate::cluster::rules::address::exposure::kubeconfig_server;
 use crate::cluster::rules::certificates::{ETCD_CERTIFICATES, cas, kubeconfig_issued_for};
-use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::spec::{accepted, followed};
 
 /// The time in tests.
 pub fn noon() -> Timestamp {
@@ -316,4 +317,9 @@ pub fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> serde_json::Valu
         _ => None,
     });
     objects.next().unwrap_or_default()
+}
+
+/// Follows the recorded spec instead of the one with these errors.
+pub fn follow(seen: &mut Observed, recorded: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
+    (seen.spec, seen.followed) = followed::last_valid(seen, recorded, errors, None);
 }

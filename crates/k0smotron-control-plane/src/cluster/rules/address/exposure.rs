@@ -10,7 +10,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Port;
 use crate::cluster::model::wanted::Wanted;
 
-pub use crate::cluster::model::endpoint::{Endpoint, host_and_port};
+use crate::cluster::model::endpoint::Endpoint;
 
 /// How long the Service of a former type stays after the new one was created, so that workers and users can learn the
 /// new address (H-38).
@@ -147,6 +147,7 @@ pub(in crate::cluster) fn chosen_agent_port(seen: &Observed, wanted: &Wanted<'_>
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::model::endpoint::host_and_port;
 
     fn node(name: &str, ready: bool, since: &str, created: &str) -> Seen<NodeFact> {
         let fact = NodeFact {

@@ -6,35 +6,17 @@
 //! the spec may contain the address of a database with its password.
 
 use api::HostedControlPlaneSpec;
-use cluster_api::ValidationError;
-use jiff::Timestamp;
 use k0s::sorted;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::json;
 
-use super::followed;
 use crate::cluster::model::facts::{SecretFact, Seen, data_digest};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::secrets;
 
 const KEY: &str = "spec.json";
-
-/// Follows the recorded spec instead of the one with these errors.
-pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
-    fall_back(seen, accepted, errors, None);
-}
-
-/// The same, until the user's spec is tried again.
-pub fn fall_back(
-    seen: &mut Observed,
-    accepted: HostedControlPlaneSpec,
-    errors: Vec<ValidationError>,
-    retry: Option<Timestamp>,
-) {
-    (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
-}
 
 /// The Secret with the record.
 pub fn record_of(seen: &Observed) -> Option<&Seen<SecretFact>> {

@@ -194,7 +194,7 @@ impl World {
         let trial = known.unwrap_or_else(|| (seen.generation, self.try_spec(seen), self.after(300)));
         let (_, errors, retry) = self.manager.trial.insert(trial);
         if !errors.is_empty() {
-            accepted::fall_back(seen, recorded, errors.clone(), Some(*retry));
+            (seen.spec, seen.followed) = followed::last_valid(seen, recorded, errors.clone(), Some(*retry));
         }
     }
 
