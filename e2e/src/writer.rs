@@ -52,9 +52,15 @@ impl Writer {
 
     /// Stops, and checks with this client that a list has every acknowledged write. Returns their number and the longest gap.
     pub async fn stop(self, client: Client) -> Result<(usize, f64)> {
+        self.stop_and_list_after(Duration::ZERO, client).await
+    }
+
+    /// The same for a database whose lists get the writes of other replicas with a delay.
+    pub async fn stop_and_list_after(self, delay: Duration, client: Client) -> Result<(usize, f64)> {
         self.shared.stop.store(true, Ordering::Relaxed);
         let gap = self.longest_gap();
         let acknowledged = self.acknowledged.await.context("the writer has failed")?;
+        tokio::time::sleep(delay).await;
         let api: Api<ConfigMap> = Api::namespaced(client, "default");
         let there: BTreeSet<String> =
             api.list(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();

@@ -126,7 +126,8 @@ async fn survives(run: &TestRun, name: &str, replicas: i64, storage: &Value) -> 
         hosted_ready(run, name, replicas, 0).await?;
     }
     progress().await?;
-    let (acknowledged, _) = writer.stop(workload_client(run, name).await?).await?;
+    let delay = std::time::Duration::from_secs(if replicas > 1 && storage["type"] == "nats" { 2 } else { 0 });
+    let (acknowledged, _) = writer.stop_and_list_after(delay, workload_client(run, name).await?).await?;
     run.log(&format!("{}/{name} has kept all {acknowledged} acknowledged writes", run.namespace));
     Ok(())
 }

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt as _;
-use kube::api::ListParams;
+use kube::api::{ListParams, PostParams};
 use serde_json::{Value, json};
 use testbed::faults::FaultHandle;
 
@@ -95,6 +95,17 @@ async fn clusters_on_nats_and_on_an_external_etcd_come_to_rest() -> Result<()> {
     let faults = FaultHandle::new();
     let manager = world.manager(&faults)?;
     world.create("nats", json!({"replicas": 3, "storage": {"type": "nats"}})).await?;
+    world.until("nats", "refused", has("Reconciled", "InvalidSpec", "must be 1 for a new cluster")).await?;
+    // With kept volumes it is not new (H-151).
+    world.patch("nats", json!({"metadata": {"annotations": {"k0smotron.io/reuse-volumes": "true"}}})).await?;
+    for ordinal in 0..3 {
+        let labels = json!({"app": "k0smotron", "cluster": "nats", "component": "cluster"});
+        let claim = serde_json::from_value(json!({
+            "metadata": {"name": format!("nats-data-kmc-nats-{ordinal}"), "labels": labels},
+            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+        }))?;
+        world.api::<PersistentVolumeClaim>().create(&PostParams::default(), &claim).await?;
+    }
     let external = json!({"endpoints": ["https://etcd.example:2379"], "secretName": "client"});
     world.create("shared", json!({"storage": {"etcd": {"external": external}}})).await?;
     world

@@ -1,5 +1,7 @@
 //! The manifests of earlier releases keep working. `process/manual.rs` also sends them to an API server.
 
+mod stored_formats;
+
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};

@@ -112,11 +112,13 @@ pub fn findings(
         })
     };
     let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
-    let has_checks = base.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""));
-    let is_of_checks = |change: &Change| WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path));
-    let changes = changes.iter().filter(|it| !ABOUT_BOOTSTRAP_DATA.contains(&&*it.path));
-    let changes = changes.filter(|it| !labels::is_expected(it, releases));
-    let changes = changes.filter(|it| has_checks || !is_of_checks(it)).filter(|it| {
+    let is_before_adbdf4fc = !base.has_health_checks();
+    let came_with_adbdf4fc = |change: &Change| {
+        WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path))
+            || ABOUT_BOOTSTRAP_DATA.contains(&&*change.path)
+    };
+    let changes = changes.iter().filter(|it| !labels::is_expected(it, releases));
+    let changes = changes.filter(|it| !(is_before_adbdf4fc && came_with_adbdf4fc(it))).filter(|it| {
         !((!base.has_security() && reports_progress(it)) || (is_first_release(base) && is_allowed(it)))
     });
     writes

@@ -70,6 +70,13 @@ pub async fn create(world: &World, hosting: &World, release: &Release) -> Result
     for name in [WITH_ETCD, "sql"] {
         release.secure(&mut specs[name]);
     }
+    if release.records_features() {
+        specs[WITH_VOLUME]["persistence"]["maxSize"] = json!("4Gi");
+        specs["restricted"] = json!({
+            "version": VERSION, "externalAddress": "127.0.0.1", "storage": {"type": "kine"},
+            "podSecurity": "Restricted", "image": "registry.example/k0s-unpacked",
+        });
+    }
     for (name, spec) in specs.as_object().unwrap() {
         if name != "defaults" {
             let place = if name == "remote" { hosting } else { world };

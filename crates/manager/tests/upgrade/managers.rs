@@ -55,6 +55,16 @@ impl Release {
         self.bundle.iter().any(|it| it.to_string().contains("\"secretsEncryption\""))
     }
 
+    /// Whether it checks components and endpoints, which came with adbdf4fc.
+    pub fn has_health_checks(&self) -> bool {
+        self.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""))
+    }
+
+    /// Whether it records features such as `podSecurity`, which came with adbdf4fc.
+    pub fn records_features(&self) -> bool {
+        self.bundle.iter().any(|it| it.to_string().contains("\"podSecurity\""))
+    }
+
     /// Adds an audit log and encrypted Secrets to the spec of a control plane, if it knows them.
     pub fn secure(&self, spec: &mut Value) {
         if self.has_security() {

@@ -138,8 +138,6 @@ impl LivedIn<'_> {
         // The manager reminds users to back up the keyring of an external database.
         let _reminder = (name == "postgresql").then(|| run.provokes(name, &["AddingKey"]));
         if is_released {
-            // That manager warns at once if k0s has not created its CRDs yet.
-            let _early = run.provokes(name, &["WorkloadClusterUnreachable"]);
             switch::by_the_released_manager(tenancy, starts).await?;
         } else {
             tenancy.has_no_privileges_during(&self.programs(), starts).await?;

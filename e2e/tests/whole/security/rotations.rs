@@ -9,6 +9,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use kube::api::ListParams;
 use serde_json::{Value, json};
 use testbed::cluster::network::{NODE_IP, POD_SUBNET};
 use testbed::postgres::Postgres;
@@ -83,6 +86,7 @@ async fn on_postgresql(run: &TestRun, postgres: &Postgres, rotations: i64) -> Re
         "{keys:?}"
     );
     all_list(run, VAULT, &written).await?;
+    Api::<Secret>::all(workload_client(run, VAULT).await?).list(&ListParams::default()).await?;
     run.delete(CLUSTER, VAULT).await?;
     run.delete(SECRET, "vault-encryption").await
 }

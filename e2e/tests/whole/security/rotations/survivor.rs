@@ -29,6 +29,7 @@ pub async fn has_missed_two_rotations(run: &TestRun) -> Result<()> {
         create(&api, name).await?;
     }
     let first = keys_in(run, SURVIVOR).await?;
+    ensure!(first.len() == 1, "the Secrets have the keys {first:?}");
 
     let _outage = run.provokes(NAME, ANY);
     ask(run, &["set", "image", "pod", SURVIVOR, &format!("etcd={}", testbed::image::BUSYBOX)]).await?;
