@@ -3,10 +3,13 @@
 mod recovery;
 mod tunnel;
 
+use std::time::Duration;
+
 use anyhow::Context as _;
 use api::K0sControlPlane;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
+use k0s::PeerFact;
 use kube::ResourceExt;
 use membership::{Members, Orphan, Role};
 use reconcile::{Key, ObjectId, Reconcile, part_of};
@@ -15,6 +18,7 @@ use workload::WorkloadCluster;
 
 use crate::ControlPlanes;
 use crate::model::{Action, Observed};
+use crate::observe::joins;
 use crate::rules::{certificates, components, endpoint, in_place, objects};
 
 pub async fn act(
@@ -101,6 +105,14 @@ pub async fn act(
                 members()?.orphan(name).member.with_context(|| format!("there is no EtcdMember {name}"))?;
             workload().await?.set_leave(member, true, reconcile.now).await.required()?;
         }
+        Action::RevokeToken(name) => {
+            let id = observed.joins.tokens.get(name).and_then(|token| token.id.as_ref());
+            let id = id.with_context(|| format!("the join token of Machine {name} cannot be read"))?;
+            workload().await?.revoke_token(id).await.required()?;
+        }
+        Action::RemoveStray(peer) => {
+            Box::pin(remove_stray(controller, (observed, &members()?), &workload().await?, peer)).await?;
+        }
         Action::CancelUpdate => workload().await?.delete_plan(facts.own_plan()).await.required()?,
         Action::Restart(name, attempt) => {
             let update = certificates::update(observed).map_err(anyhow::Error::msg)?;
@@ -126,6 +138,36 @@ pub async fn act(
 
 fn key_secret<'a>(controller: &'a ControlPlanes, observed: &'a Observed) -> encryption::Place<'a> {
     encryption::Place { client: &controller.client, cluster: observed.cluster_name(), moves: true }
+}
+
+/// The request is deleted whatever its result, so that k0s cannot carry it out later, when it may be unsafe.
+async fn remove_stray(
+    controller: &ControlPlanes,
+    (observed, members): (&Observed, &Members<'_>),
+    workload: &WorkloadCluster,
+    peer: &PeerFact,
+) -> anyhow::Result<()> {
+    const LOOKS: u32 = 10;
+    let name =
+        if members.removes_by_id() { format!("k0smotron-{:x}", peer.id) } else { peer.name.to_lowercase() };
+    let request = workload.request_removal(&name, peer).await.required()?;
+    let mut is_listed = true;
+    for _ in 0..LOOKS {
+        reconcile::without_permit(reconcile::clock::sleep(Duration::from_secs(1))).await;
+        let list = joins::agreed_list(controller, observed, members).await;
+        is_listed = list.is_none_or(|all| all.iter().any(|it| it.id == peer.id));
+        if !is_listed {
+            break;
+        }
+    }
+    workload.delete_member(&request).await.required()?;
+    anyhow::ensure!(
+        !is_listed,
+        "k0s has not removed the etcd member that a failed join has left at {0}; if this lasts, run `k0s etcd leave \
+         --peer-address {0}` on a healthy controller",
+        peer.address
+    );
+    Ok(())
 }
 
 /// k0s gets stuck on a member without a lease, so the member goes first. The ControlNode goes last, because after a

@@ -70,6 +70,7 @@ struct ControlPlanes {
     snapshots: Snapshots,
     etcd_image: String,
     tunnels: tunnel::Watches,
+    checked: observe::joins::Checked,
     expiries: gauges::Expiries,
     pushes: ConfigPushes,
     monitors: health::Monitors,
@@ -113,6 +114,7 @@ pub async fn run_with_etcd_image(
         snapshots,
         etcd_image,
         tunnels,
+        checked: observe::joins::Checked::default(),
         expiries: gauges::Expiries::register(context.metrics()),
         pushes: ConfigPushes::default(),
         monitors: health::Monitors::new(&context, &workloads, wake.clone()),
@@ -207,6 +209,7 @@ impl Controller for ControlPlanes {
 
     fn forget(&self, key: &Key) {
         self.workloads.forget(key, &self.wake);
+        self.checked.forget(key);
         self.expiries.forget(key);
         self.keys.forget(key);
         self.rewrites.forget(key);

@@ -1,5 +1,6 @@
 //! What users read about a step, and about why none is taken.
 
+mod joins;
 mod outage;
 pub mod restoring;
 mod steps;
@@ -8,14 +9,13 @@ use api::reasons::k0s_control_plane::reconciled as reasons;
 use cluster_api::Reason;
 use cluster_api::conditions::{DELETING, NODE_READY, find};
 use jiff::SignedDuration;
-use kube::ResourceExt;
 use membership::{Cause, Members, Record, Role};
 
 pub use outage::lost_quorum;
 pub use steps::{of_step, of_trouble};
 
-use crate::model::annotations::{PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
-use crate::model::{Observed, OwnMachine, annotations};
+use crate::model::annotations::{PAUSE_ROLLOUT, SKIP_LEAVE};
+use crate::model::{Observed, OwnMachine};
 use crate::rules::outage::why_unknown;
 use crate::rules::{
     certificates, endpoint, health_paths, in_place, late_endpoint, obstacles, refused, up_to_date,
@@ -80,7 +80,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             format!(
                 "the state of the controllers is unknown, so no Machine is created, drained or released: {}{}",
                 why_unknown(observed),
-                restoring::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
+                outage::last_resort(observed)
             ),
         ),
         Cause::AllLost if let Some(advice) = restoring::advice(observed) => (
@@ -139,22 +139,10 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
                 advice(name)
             ),
         ),
-        Cause::Dangling => {
-            // A pool may have given the host to a controller that works, which must not be removed.
-            let members = || observed.controllers().into_iter().flat_map(|it| it.members.iter().flatten());
-            let each = annotations::dangling(observed.object.annotations()).map(|(name, address)| {
-                (name, if members().any(|member| member.peer_address == address) { "" } else { address })
-            });
-            let each: Vec<_> =
-                each.map(|(name, address)| format!("{} for {name}", leave_command(address))).collect();
-            let message = format!(
-                "Machines that never joined may have left members in etcd; if `k0s etcd member-list` on a \
-                 healthy controller shows a member without a name, run {} there. Then set the annotation \
-                 {RETRY_JOIN} on this control plane to a new value",
-                each.join(" or ")
-            );
-            (reasons::DANGLING_MEMBER_SUSPECTED, message)
-        }
+        Cause::JoinFailed(name) => (reasons::JOIN_FAILED, joins::failed(observed, name)),
+        Cause::MayVote(name) => (reasons::MACHINE_HELD, joins::may_vote(observed, name)),
+        Cause::Dangling => (reasons::DANGLING_MEMBER_SUSPECTED, joins::dangling(observed)),
+        Cause::Stray(peer) => (reasons::DANGLING_MEMBER_SUSPECTED, joins::stray(peer)),
         Cause::Leaving(name) => {
             let says = |_: &OwnMachine| {
                 let member = observed.controllers()?.members.as_ref()?.iter().find(|it| it.name == *name)?;
@@ -186,6 +174,13 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::NoLeader => {
             (reasons::WAITING_FOR_LEASE, "waiting for the controllers to elect a leader".to_owned())
         }
+        Cause::Unhealthy(name) if observed.joined().all(|it| it.name() == name) => (
+            reasons::CONTROLLER_UNHEALTHY,
+            format!(
+                "the only controller, Machine {name}, does not renew its lease, which is normal for a minute after a \
+                 restart of k0s; if it lasts, read `journalctl -u k0scontroller` on its host"
+            ),
+        ),
         Cause::Unhealthy(name) => (
             reasons::CONTROLLER_UNHEALTHY,
             format!(

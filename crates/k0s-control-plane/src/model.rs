@@ -4,6 +4,7 @@ mod action;
 pub mod adoption;
 pub mod annotations;
 mod facts;
+pub mod joins;
 pub mod kept;
 pub mod keyring;
 mod machine;

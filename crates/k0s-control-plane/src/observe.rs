@@ -3,6 +3,7 @@
 mod adoption;
 pub mod content;
 mod creation;
+pub mod joins;
 pub mod keyring;
 mod new_endpoint;
 mod original;
@@ -92,8 +93,9 @@ pub async fn observe(
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
     adoption::observe(controller, &mut observed, &key).await?;
     observed.recovery = recovery::observe(controller, reconcile, &observed).await?;
+    Box::pin(joins::observe(controller, &mut observed, (&reconcile.key, &key))).await?;
     let facts = observed.facts();
-    observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
+    observed.lost_quorum = Box::pin(outage::lost_quorum(controller, &observed, &facts, &key)).await?;
     let step = membership::decide(&facts);
     observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
     if update_checks::raises_minor(&observed, &step) {

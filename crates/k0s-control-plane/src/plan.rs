@@ -239,6 +239,8 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
             record.into_iter().chain([delete(machine(name)?)]).collect()
         }
         Step::RemoveMember(name) => vec![Effect::Act(Action::RemoveMember(name.clone()))],
+        Step::RevokeToken(name) => vec![Effect::Act(Action::RevokeToken(name.clone()))],
+        Step::RemoveStray(peer) => vec![Effect::Act(Action::RemoveStray(peer.clone()))],
         Step::Forget(name) => vec![Effect::Act(Action::Forget(name.clone()))],
         Step::StartUpdate(attempt) => vec![Effect::Act(Action::StartUpdate(*attempt))],
         Step::Restart(name, attempt) => vec![Effect::Act(Action::Restart(name.clone(), *attempt))],
@@ -282,7 +284,9 @@ fn event(step: &membership::Step) -> Option<Reason> {
         Step::Restart(..) => Some(events::RESTART_STARTED),
         Step::CancelUpdate => Some(events::UPDATE_CANCELLED),
         Step::RecordVersion(_) => Some(events::MACHINE_UPDATED),
-        Step::AskToLeave(_) | Step::SignalLeave(_) | Step::RemoveMember(_) => Some(events::LEAVE_REQUESTED),
+        Step::AskToLeave(_) | Step::SignalLeave(_) | Step::RemoveMember(_) | Step::RemoveStray(_) => {
+            Some(events::LEAVE_REQUESTED)
+        }
         Step::WithdrawLeave(..) => Some(events::LEAVE_WITHDRAWN),
         Step::CleanUp(_) | Step::Release(_) => Some(events::MACHINE_RELEASED),
         _ => None,

@@ -8,6 +8,7 @@ mod components;
 mod content;
 mod endpoint;
 mod hosts;
+mod joins;
 mod layers;
 mod leaving;
 mod providers;

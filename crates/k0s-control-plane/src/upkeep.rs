@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::{Resource, ResourceExt};
-use membership::{Facts, Record};
+use membership::{Facts, Members, Record};
 use reconcile::{Effect, Guard, Next, ObjectId, Tie};
 use serde_json::json;
 use workload::keys;
@@ -20,6 +20,10 @@ const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);
 
 /// Nothing reports whether a cluster that does not answer has lost its quorum.
 const LOOK_AT_OUTAGE: Duration = Duration::from_secs(15);
+/// Join tokens are not watched, and a member that fails should be gone before its k0s restarts after two minutes.
+const LOOK_AT_JOIN: Duration = Duration::from_secs(15);
+/// Nothing reports that a user has removed a member.
+const LOOK_FOR_STRAYS: Duration = Duration::from_mins(1);
 /// Users can name times that no timer can count to.
 const LONGEST_TIMER: Duration = Duration::from_hours(30 * 24);
 
@@ -83,12 +87,15 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let of_rollouts =
         observed.machines.iter().flat_map(|it| up_to_date::rollout_times(observed, it)).map(|(at, _)| at);
     let is_out = facts.initialized && !facts.deleting && observed.workload.why_not().is_some();
+    let has_stray = Members::of(facts).is_some_and(|members| members.strays().next().is_some());
     let polls = [
         observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
         observed.original.as_ref().map(|_| LOOK_FOR_REFERENCES),
         observed.is_adopting().then_some(LOOK_FOR_REFERENCES),
         observed.new_endpoint_problem.as_ref().map(|_| LOOK_AT_OUTAGE),
         is_out.then_some(LOOK_AT_OUTAGE),
+        observed.joiners().next().map(|_| LOOK_AT_JOIN),
+        (observed.doubts_members() || has_stray).then_some(LOOK_FOR_STRAYS),
         tunnel::next(observed, facts),
         components::next(observed),
     ];

@@ -7,10 +7,17 @@ use serde_json::{Map, Value, json};
 
 use crate::{BootstrapToken, Role, names};
 
+/// The keys that let a controller join with a token. k0s has renamed the usage in version 1.32.
+pub const CONTROLLER_USAGES: [&str; 2] = ["usage-bootstrap-controller-join", "usage-controller-join"];
+/// The key under which a controller that has given up its join stores the log lines with the cause (I-44).
+pub const JOIN_LOG: &str = "k0smotron-join-log";
+/// The key that such a controller sets to "true" once it is certain to have no member in etcd.
+pub const JOIN_WITHDRAWN: &str = "k0smotron-join-withdrawn";
+
 /// The Secret, in the form in which the API server stores it. Without `expiration` the token never expires.
 ///
 /// For a controller, `usage-bootstrap-authentication` is "false", because with "true" the token could also be used by a
-/// worker. Its usage is written under two names, because k0s has renamed it in version 1.32.
+/// worker.
 pub fn bootstrap_secret(
     token: &BootstrapToken,
     role: Role,
@@ -27,9 +34,9 @@ pub fn bootstrap_secret(
         Role::Controller => &[
             ("usage-bootstrap-api-auth", "true"),
             ("usage-bootstrap-authentication", "false"),
-            ("usage-bootstrap-controller-join", "true"),
             ("usage-bootstrap-signing", "false"),
-            ("usage-controller-join", "true"),
+            (CONTROLLER_USAGES[0], "true"),
+            (CONTROLLER_USAGES[1], "true"),
         ],
     };
     let texts = [("token-id", token.id()), ("description", description)];

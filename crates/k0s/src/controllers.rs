@@ -10,7 +10,8 @@ pub const LEADER_LEASE: &str = "k0s-endpoint-reconciler";
 /// Complete lists, each sorted by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Controllers {
-    /// The EtcdMembers; `None` if the cluster does not serve that kind. Learners have no EtcdMember.
+    /// The EtcdMembers; `None` if the cluster does not serve that kind. A member gets one only once its API server runs,
+    /// although it votes before that.
     pub members: Option<Vec<MemberFact>>,
     /// The ControlNodes; empty if the cluster does not serve that kind.
     pub control_nodes: Vec<ControlNodeFact>,
@@ -41,6 +42,19 @@ pub struct MemberFact {
     pub holder: Option<String>,
     /// What k0s says about a request to leave (`status.message`).
     pub message: String,
+}
+
+/// A member in etcd's own list.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PeerFact {
+    /// Its ID.
+    pub id: u64,
+    /// Its name; empty if it has never started.
+    pub name: String,
+    /// The host in its peer URL.
+    pub address: String,
+    /// It has no vote yet.
+    pub is_learner: bool,
 }
 
 /// What matters of a ControlNode.

@@ -41,13 +41,14 @@ pub use args::{
 pub use autopilot::{
     PLAN_NAME, PlanFact, Signal, UPDATE_TIMEOUT, Update, WorkerFact, control_plane_prefix, force,
 };
-pub use bootstrap_secret::bootstrap_secret;
+pub use bootstrap_secret::{CONTROLLER_USAGES, JOIN_LOG, JOIN_WITHDRAWN, bootstrap_secret};
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
 pub use config_fields::{Flaw, is_host, unknown_fields};
 pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled, is_disabled};
 pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
+    PeerFact,
 };
 pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
 pub use duration::{LONGEST_DURATION, parse_duration};

@@ -9,8 +9,8 @@ use k0s::{
 use crate::facts::{Facts, MachineFact, Record, Storage};
 use crate::step::Cause;
 
-/// The default time for a host to boot, download k0s and join. If it is deleted between its request to join and the start
-/// of its etcd, a member remains that never answers, so this is generous.
+/// The default time for a host to boot, download k0s and join. If it is deleted while it joins, a member may remain that
+/// never answers, so this is generous.
 pub const JOIN_TIMEOUT: SignedDuration = SignedDuration::from_mins(20);
 
 /// How long the host of a released Machine may take to stop. After that it is taken for destroyed.
@@ -19,7 +19,7 @@ const SHUTDOWN: SignedDuration = SignedDuration::from_mins(10);
 /// The part that a controller has in its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It has not joined. It may be a learner or a member that has not started, which no API shows.
+    /// It has not joined. Its member may exist and even vote, because k0s promotes that before the API server starts.
     Joiner,
     /// It has joined and not left, whether it works or not.
     Voter,
@@ -143,8 +143,13 @@ impl MachineFact {
     }
 
     /// Whether it has had its time to join.
-    pub(crate) fn is_overdue(&self, now: Timestamp) -> bool {
+    pub fn is_overdue(&self, now: Timestamp) -> bool {
         matches!(self.record, Record::Joining(since) if now.duration_since(since) >= self.join_timeout)
+    }
+
+    /// Whether its host has given up the join, or it has had its time.
+    pub(crate) fn has_failed_to_join(&self, now: Timestamp) -> bool {
+        self.attempt.has_failed() || self.is_overdue(now)
     }
 
     /// A Machine that was released without having joined goes on trying until its host is stopped.
@@ -158,6 +163,8 @@ impl MachineFact {
         let name = self.name.clone();
         if !self.hook {
             Cause::Deleting(name)
+        } else if self.attempt.has_failed() {
+            Cause::JoinFailed(name)
         } else if self.is_overdue(now) {
             Cause::NeverJoined(name)
         } else {

@@ -14,7 +14,7 @@ use crate::{leave, orphans, repair, rollout, scale, update};
 /// 4. A controller can join, has joined, has failed, has recovered or was updated: record that.
 /// 5. No cluster was founded: create the first Machine, once a former one is gone.
 /// 6. The members are not known: do nothing.
-/// 7. Controllers of deleted Machines leave, one at a time (`leave.rs`).
+/// 7. Controllers of deleted Machines leave, one at a time (`leave.rs`), and so do members of failed joins (`strays.rs`).
 /// 8. What is left of controllers without a Machine is removed (`orphans.rs`).
 /// 9. Unhealthy Machines are deleted, the most broken one first (`repair.rs`).
 /// 10. Machines are created or deleted, one at a time (`scale.rs`), also to replace outdated ones (`rollout.rs`).
@@ -112,7 +112,7 @@ fn release(facts: &Facts) -> Option<Step> {
 }
 
 fn record(facts: &Facts, members: Option<&Members>) -> Option<Step> {
-    if facts.retry_join {
+    if facts.retry_join || (!facts.dangling.is_empty() && members.is_some_and(Members::disprove_dangling)) {
         return Some(Step::ClearDangling);
     }
     let unrecorded =
@@ -120,9 +120,7 @@ fn record(facts: &Facts, members: Option<&Members>) -> Option<Step> {
     if let Some(members) = members
         && let Some(joined) = members.with_role(Role::Voter).find(|one| unrecorded(one.machine))
     {
-        // A member that never started would have blocked this join. Only some versions of level 2 take another one.
-        let disproved = !facts.dangling.is_empty() && members.stops_first().is_none();
-        return Some(if disproved { Step::ClearDangling } else { Step::RecordJoined(joined.name()) });
+        return Some(Step::RecordJoined(joined.name()));
     }
     let joining = facts.machines.iter().find(|one| one.hook && one.can_join && one.record == Record::None)?;
     Some(Step::RecordJoining(joining.name.clone()))

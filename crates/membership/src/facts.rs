@@ -1,7 +1,7 @@
 //! Everything that a decision looks at.
 
 use jiff::{SignedDuration, Timestamp};
-use k0s::{Controllers, LeaveLevel};
+use k0s::{Controllers, LeaveLevel, PeerFact};
 
 use crate::restart::Restarts;
 use crate::step::Cause;
@@ -25,7 +25,7 @@ pub struct Facts {
     pub init_lock: Option<String>,
     /// The Machine whose creation has begun.
     pub creating: Option<Creating>,
-    /// Deleted Machines that may have left a member in etcd that never started. No API shows such a member.
+    /// Deleted Machines that may have left a member in etcd, with a vote and without an EtcdMember.
     pub dangling: Vec<String>,
     /// A user has confirmed that there is no such member.
     pub retry_join: bool,
@@ -51,7 +51,11 @@ pub struct Facts {
     pub machines: Vec<MachineFact>,
     /// What the workload cluster shows; `None` if it does not answer.
     pub workload: Option<Controllers>,
-    /// It has not answered for longer than an election or a restart of the manager takes.
+    /// etcd's own list of members, read after each [`Attempt`]; `None` if it was not or cannot be read.
+    pub peers: Option<Vec<PeerFact>>,
+    /// The names in that list that are such as we give, and belong to no Machine.
+    pub former_peers: Vec<String>,
+    /// The workload cluster has not answered for longer than an election or a restart of the manager takes.
     pub lasting_outage: bool,
 }
 
@@ -155,6 +159,8 @@ pub struct MachineFact {
     pub join_timeout: SignedDuration,
     /// It has bootstrap data and may have a host, so it may ask to join at any moment.
     pub can_join: bool,
+    /// Whether it may still ask to join.
+    pub attempt: Attempt,
     /// The addresses and names of its host and its Node.
     pub addresses: Vec<String>,
     /// How the k0s that it runs lets a controller leave.
@@ -193,6 +199,27 @@ pub struct MachineFact {
     pub paused: bool,
     /// Its failure domain.
     pub failure_domain: Option<String>,
+}
+
+/// What the token of a controller that has not joined says about its attempt to do so (I-44).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Attempt {
+    /// The token is valid or was not read, so the controller may ask to join at any moment.
+    #[default]
+    Open,
+    /// The token is no longer valid. The controller may have asked before.
+    Revoked,
+    /// The controller cannot start, and has revoked its token. It may still have a member.
+    Failed,
+    /// The same, and it has removed its member or has never had one.
+    Withdrawn,
+}
+
+impl Attempt {
+    /// Whether the host has reported that its controller cannot start.
+    pub fn has_failed(self) -> bool {
+        matches!(self, Self::Failed | Self::Withdrawn)
+    }
 }
 
 /// The deletion of a Machine.

@@ -3,9 +3,10 @@
 use k0s::Liveness;
 
 use crate::controller::{Controller, Role};
-use crate::facts::{Facts, MachineFact, Record, Storage};
+use crate::facts::{Attempt, Facts, MachineFact, Record, Storage};
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
+use crate::strays;
 
 /// The next step; `None` if nobody leaves or may leave. Machines that are held do not keep others from being created or
 /// deleted, because that is what they wait for.
@@ -13,24 +14,54 @@ use crate::step::{Cause, Step};
 /// 1. A controller has left, or will never join: clean up after it.
 /// 2. A request to leave has become unsafe and is not being carried out yet: withdraw it.
 /// 3. A member is leaving: wait.
-/// 4. A deleted Machine may leave: ask it to, once it is drained. Dead ones go first, then the one deleted first.
+/// 4. A failed join has left a member in etcd: remove it.
+/// 5. A deleted Machine may leave: ask it to, once it is drained. Dead ones go first, then the one deleted first.
 pub fn next(members: &Members) -> Option<Step> {
-    finished(members).or_else(|| under_way(members)).or_else(|| begin(members))
+    finished(members)
+        .or_else(|| under_way(members))
+        .or_else(|| strays::next(members))
+        .or_else(|| begin(members))
 }
 
 /// Releases a Machine whose controller was not seen to leave.
 pub fn without_leave(facts: &Facts, machine: &MachineFact) -> Step {
     let name = machine.name.clone();
-    let unseen = matches!(machine.record, Record::None | Record::Joining(_)) && machine.may_have_asked();
-    if unseen && facts.initialized && facts.storage.is_etcd() && !facts.dangling.contains(&name) {
+    if may_have_hidden_member(facts, machine) && !facts.dangling.contains(&name) {
         Step::RecordDangling(name)
     } else {
         Step::Release(name)
     }
 }
 
-fn finished(members: &Members) -> Option<Step> {
+fn may_have_hidden_member(facts: &Facts, machine: &MachineFact) -> bool {
+    matches!(machine.record, Record::None | Record::Joining(_))
+        && machine.may_have_asked()
+        && facts.initialized
+        && facts.storage.is_etcd()
+}
+
+/// Whether a deleted Machine that has not joined is no longer waited for.
+pub fn is_due(facts: &Facts, one: &Controller) -> bool {
+    one.is_deleting() && one.machine.hook && is_dispensable(facts, one.machine)
+}
+
+/// Its host stays while the quorum may depend on it (I-45). The token goes first, because a host that is not in etcd's list
+/// could otherwise join between that reading and its end.
+pub fn end_join(members: &Members, one: &Controller) -> Option<Step> {
     let facts = members.facts;
+    if !may_have_hidden_member(facts, one.machine) {
+        Some(Step::Release(one.name()))
+    } else if one.machine.attempt == Attempt::Open {
+        Some(Step::RevokeToken(one.name()))
+    } else if members.is_outside(one) {
+        Some(Step::RecordLeft(one.name()))
+    } else {
+        let is_safe = members.removable_strays().next().is_none() && members.outvote_hidden_voters();
+        is_safe.then(|| without_leave(facts, one.machine))
+    }
+}
+
+fn finished(members: &Members) -> Option<Step> {
     let mut held =
         members.controllers.iter().filter(|one| one.is_deleting() && one.machine.hook && !one.machine.paused);
     let released = held.find_map(|one| match one.role {
@@ -38,7 +69,7 @@ fn finished(members: &Members) -> Option<Step> {
         // The host reads its ControlNode when it shuts down.
         Role::Former if is_signalled(one) => Some(Step::Release(one.name())),
         Role::Former => Some(Step::CleanUp(one.name())),
-        Role::Joiner if is_dispensable(facts, one.machine) => Some(without_leave(facts, one.machine)),
+        Role::Joiner if is_due(members.facts, one) => end_join(members, one),
         Role::Joiner | Role::Voter => None,
     });
     released.or_else(|| {
@@ -48,9 +79,9 @@ fn finished(members: &Members) -> Option<Step> {
     })
 }
 
-/// Whether a Machine that has not joined can go without interrupting a join of etcd.
+/// Whether a Machine that has not joined can be given up without interrupting a join of etcd.
 pub fn is_dispensable(facts: &Facts, machine: &MachineFact) -> bool {
-    !facts.storage.is_etcd() || !machine.may_have_asked() || machine.is_overdue(facts.now)
+    !facts.storage.is_etcd() || !machine.may_have_asked() || machine.has_failed_to_join(facts.now)
 }
 
 fn is_signalled(one: &Controller) -> bool {

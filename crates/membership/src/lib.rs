@@ -17,6 +17,7 @@ mod restart;
 mod rollout;
 mod scale;
 mod step;
+mod strays;
 mod timers;
 mod update;
 
@@ -26,7 +27,7 @@ mod tests;
 pub use controller::{Controller, JOIN_TIMEOUT, Role};
 pub use decide::decide;
 pub use facts::{
-    Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Remediation, Storage, Strategy,
+    Attempt, Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Remediation, Storage, Strategy,
 };
 pub use orphans::Orphan;
 pub use quorum::Members;

@@ -1,9 +1,10 @@
-//! Who votes, and whether a member may be added or removed. No other file judges the quorum (I-1).
+//! Who votes, and whether a member may be added or removed. Only this file and `strays.rs` judge the quorum (I-1).
 
 use k0s::{Controllers, LEADER_LEASE, LeaseFact, LeaveLevel, Liveness, MemberFact, quorum};
 
 use crate::controller::{Controller, Role};
 use crate::facts::{Facts, Storage};
+use crate::leave;
 use crate::step::Cause;
 
 /// One failed join is usually a host that did not start. After two, the first has probably blocked the second.
@@ -99,7 +100,16 @@ impl<'a> Members<'a> {
     }
 
     fn no_joiner(&self) -> Result<(), Cause> {
-        self.with_role(Role::Joiner).next().map_or(Ok(()), |one| Err(one.machine.joining(self.facts.now)))
+        self.with_role(Role::Joiner).next().map_or(Ok(()), |one| Err(self.awaited(one)))
+    }
+
+    /// What others wait for while this controller has not joined.
+    pub fn awaited(&self, one: &Controller) -> Cause {
+        if leave::is_due(self.facts, one) && leave::end_join(self, one).is_none() {
+            Cause::MayVote(one.name())
+        } else {
+            one.machine.joining(self.facts.now)
+        }
     }
 
     /// Fails unless nobody joins and all voters are reliable.
@@ -107,13 +117,19 @@ impl<'a> Members<'a> {
         if let Some(member) = self.without_machine.first() {
             return Err(Cause::WithoutMachine(member.name.clone()));
         }
-        match self.with_role(Role::Voter).find(|one| !one.is_reliable()) {
-            Some(one) => Err(one.problem()),
-            None => self.no_joiner(),
+        if let Some(one) = self.with_role(Role::Voter).find(|one| !one.is_reliable()) {
+            return Err(one.problem());
         }
+        self.no_stray()
     }
 
-    /// Most versions of etcd take no member while a voter is not connected, so dead ones have to go first.
+    /// Fails if a controller joins, or etcd lists a member that none will complete.
+    fn no_stray(&self) -> Result<(), Cause> {
+        self.no_joiner()?;
+        self.strays().next().map_or(Ok(()), |peer| Err(Cause::Stray(peer.clone())))
+    }
+
+    /// Older versions of etcd take no member while a voter is not connected, so dead ones have to go first.
     pub(crate) fn may_add(&self) -> Result<(), Cause> {
         self.is_complete()?;
         match self.with_role(Role::Voter).next() {
@@ -159,7 +175,7 @@ impl<'a> Members<'a> {
         }
         // A join may be waiting for the removal of a dead member, so that must not wait for the join in turn.
         if remaining < needed_of(voters + self.hidden_voters(), !leaver.is_dead()) {
-            return Err(self.no_joiner().err().unwrap_or(Cause::Dangling));
+            return Err(self.no_stray().err().unwrap_or(Cause::Dangling));
         }
         match self.facts.replicas {
             _ if leaver.is_dead() => Ok(()),
@@ -177,13 +193,5 @@ impl<'a> Members<'a> {
             .map(|one| Controller { updating: one.updating && !is_held_up(one), ..*one })
             .filter(|one| one.is_reliable() && !one.machine.host_stops)
             .count()
-    }
-
-    /// Without learners, a controller votes from its request to join on, although it is not shown before it has started.
-    pub(crate) fn hidden_voters(&self) -> usize {
-        if self.with_role(Role::Voter).all(|one| one.machine.level == LeaveLevel::L3) {
-            return 0;
-        }
-        self.facts.dangling.len() + self.with_role(Role::Joiner).count()
     }
 }

@@ -73,8 +73,10 @@ fn abandoned_lease(members: &Members) -> Option<String> {
 /// A Machine that has left does not count, because the clean-up of a destroyed host may never end.
 fn up(members: &Members, replicas: usize) -> Result<Step, Cause> {
     // It may be waiting for what the user has just corrected, and no rollout begins before it has joined.
-    let is_in_the_way =
-        |one: &Controller| one.role == Role::Joiner && one.machine.outdated && !one.machine.may_have_asked();
+    let is_in_the_way = |one: &Controller| {
+        let is_stuck = !one.machine.may_have_asked() || one.machine.has_failed_to_join(members.facts.now);
+        one.role == Role::Joiner && one.machine.outdated && is_stuck
+    };
     if let Some(one) = useless(members, is_in_the_way).filter(|_| members.facts.hold.is_none()) {
         return Ok(Step::Replace(one.name()));
     }

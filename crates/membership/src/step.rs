@@ -1,6 +1,7 @@
 //! What a decision can be. Texts are names of Machines, unless a comment says otherwise.
 
 use jiff::Timestamp;
+use k0s::PeerFact;
 
 /// What is done next.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +22,11 @@ pub enum Step {
     RecordJoined(String),
     /// Record that it has left.
     RecordLeft(String),
-    /// Record that it may have left a member in etcd that never started.
+    /// Revoke its join token, so that it cannot ask to join any more.
+    RevokeToken(String),
+    /// Remove this member, which has no EtcdMember, by its ID.
+    RemoveStray(PeerFact),
+    /// Record that it may have left a member in etcd.
     RecordDangling(String),
     /// Record that there are no such members.
     ClearDangling,
@@ -97,8 +102,14 @@ pub enum Cause {
     Joining(String),
     /// It has not joined in time.
     NeverJoined(String),
-    /// etcd may have members that never started.
+    /// Its host has reported that its controller cannot start.
+    JoinFailed(String),
+    /// It is deleted and has not joined, but the quorum may depend on its member.
+    MayVote(String),
+    /// Failed joins may have left members in etcd.
     Dangling,
+    /// etcd has this member, which has no EtcdMember and cannot be removed now.
+    Stray(PeerFact),
     /// This Machine, or member without a Machine, is leaving.
     Leaving(String),
     /// Cluster API drains its Node, or waits for other hooks.

@@ -59,7 +59,7 @@ pub fn may_start(members: &Members) -> Result<(), Cause> {
     }
     members.is_complete()?;
     if members.hidden_voters() > 0 {
-        // Beside a member that never started, each restart may cost the quorum.
+        // Beside a dead voter, each restart may cost the quorum.
         return Err(Cause::Dangling);
     }
     if let Some(one) = members.with_role(Role::Voter).find(|one| one.machine.paused) {
@@ -129,7 +129,7 @@ pub fn beside_plan(members: &Members, step: Step) -> Step {
         | Step::Remediate(name, _)
         | Step::AskToLeave(name)
         | Step::SignalLeave(name) => Some(!members.named(name).is_some_and(Controller::is_alive)),
-        Step::RemoveMember(_) => Some(true),
+        Step::RemoveMember(_) | Step::RemoveStray(_) => Some(true),
         Step::Create(_) => Some(facts.own_plan().is_none() && Some(facts.active().count()) < facts.replicas),
         _ => None,
     };

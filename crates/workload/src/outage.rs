@@ -9,11 +9,10 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::WorkloadCluster;
+use crate::peers::PEER_PORT;
 
 /// The API server gives its own check of etcd two seconds.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The port at which members of etcd reach each other.
-const PEER_PORT: u16 = 2380;
 
 impl WorkloadCluster {
     /// Whether an API server answers, and says that it cannot use its etcd. This is asked even during the pause after a

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
 use reconcile::FieldManager;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
@@ -23,7 +23,7 @@ pub fn token_secret_name(id: &str) -> String {
 }
 
 /// A bootstrap token as the workload cluster has it. `Debug` does not print the secret half.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct TokenSecret {
     /// The public half.
     pub id: String,
@@ -35,17 +35,23 @@ pub struct TokenSecret {
     pub expiration: Option<Timestamp>,
     /// The keys `usage-...` that are `true`.
     pub usages: Vec<String>,
+    /// The error with which its controller has given up the join, without passwords.
+    pub join_error: Option<String>,
+    /// That controller has no member in etcd.
+    pub is_withdrawn: bool,
 }
 
 impl fmt::Debug for TokenSecret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { id, secret, description, expiration, usages } = self;
+        let Self { id, secret, description, expiration, usages, join_error, is_withdrawn } = self;
         f.debug_struct("TokenSecret")
             .field("id", id)
             .field("secret", &format_args!("<{} bytes>", secret.len()))
             .field("description", description)
             .field("expiration", expiration)
             .field("usages", usages)
+            .field("join_error", join_error)
+            .field("is_withdrawn", is_withdrawn)
             .finish()
     }
 }
@@ -89,6 +95,8 @@ impl TokenSecret {
                 .filter(|(key, ByteString(value))| key.starts_with("usage-") && value == b"true")
                 .map(|(key, _)| key.clone())
                 .collect(),
+            join_error: reconcile::last_error(&text(k0s::JOIN_LOG)).map(|error| crate::one_line(&error)),
+            is_withdrawn: text(k0s::JOIN_WITHDRAWN) == "true",
         }
     }
 }
@@ -135,9 +143,20 @@ impl WorkloadCluster {
 
     /// Changes the time when a token expires; `false` if the workload cluster has no such token.
     pub async fn extend_token(&self, id: &str, until: Timestamp) -> Reach<bool> {
+        self.edit_token("extend a join token", id, json!({ "expiration": whole_seconds(until) })).await
+    }
+
+    /// Lets no controller join with a token any more. The Secret stays, because the bootstrap provider would create a
+    /// missing one again.
+    pub async fn revoke_token(&self, id: &str) -> Reach<bool> {
+        let usages = k0s::CONTROLLER_USAGES.into_iter().map(|key| (key, "false")).collect();
+        self.edit_token("revoke a join token", id, usages).await
+    }
+
+    async fn edit_token(&self, what: &str, id: &str, data: Value) -> Reach<bool> {
         let name = token_secret_name(id);
-        let patch = json!({ "stringData": { "expiration": whole_seconds(until) } });
-        let done = self.ask("extend a join token", |client| async move {
+        let patch = json!({ "stringData": data });
+        let done = self.ask(what, |client| async move {
             let parameters = PatchParams {
                 field_manager: Some(FieldManager::OPERATOR.name().to_owned()),
                 ..PatchParams::default()
@@ -180,6 +199,8 @@ mod tests {
             description: "of a test".to_owned(),
             expiration: Some("2026-01-02T03:04:05Z".parse().unwrap()),
             usages: vec!["usage-bootstrap-authentication".to_owned()],
+            join_error: None,
+            is_withdrawn: false,
         }
     }
 

@@ -139,11 +139,17 @@ reasons! {
             remedy: "Read /var/log/k0smotron-bootstrap.log and `journalctl -u k0scontroller` on its host. \
                      Fix the error, and then delete the Machine so that it is replaced.",
         }
+        JOIN_FAILED "JoinFailed" {
+            meaning: "etcd or the API server of a new controller cannot start, so its host has given up the join.",
+            next: "The other controllers stay. The manager replaces the Machine as soon as the spec changes.",
+            remedy: "Correct the flag or the file in spec.k0sConfigSpec that the message names. If the host is \
+                     the cause, delete the Machine.",
+        }
         DANGLING_MEMBER_SUSPECTED "DanglingMemberSuspected" {
-            meaning: "Failed joins may have left etcd members that never started, which block further joins.",
-            next: "The manager creates no further Machine until you ask it to try again.",
-            remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member without a \
-                     name. Then give the annotation k0smotron.io/retry-join a new value. See \"Failed \
+            meaning: "Failed joins may have left etcd members, which count for the quorum or block further joins.",
+            next: "The manager takes no step that such a member would make unsafe.",
+            remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
+                     to no controller. Then give the annotation k0smotron.io/retry-join a new value. See \"Failed \
                      joins\" in docs/controller-failures.md.",
         }
         WAITING_FOR_LEAVE "WaitingForLeave" {
@@ -296,7 +302,7 @@ reasons! {
         }
         MACHINE_HELD "MachineHeld" {
             meaning: "A Machine cannot be removed safely: it is paused, its etcd member could not be \
-                      removed, or it has the only copy of the data.",
+                      removed, the quorum may depend on its failed join, or it has the only copy of the data.",
             next: "The manager keeps that Machine and its host.",
             remedy: "If the Machine is paused, remove its annotation cluster.x-k8s.io/paused. Otherwise, \
                      follow the steps in the message, and note that the annotation \
@@ -440,10 +446,10 @@ reasons! {
                      workload cluster.",
         }
         DANGLING_MEMBER_SUSPECTED "DanglingMemberSuspected" {
-            meaning: "A failed join may have left a member that never started, which blocks further joins.",
-            next: "The manager cannot see or remove such a member.",
-            remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member without a \
-                     name. See \"Failed joins\" in docs/controller-failures.md.",
+            meaning: "A failed join may have left a member, which counts for the quorum or blocks further joins.",
+            next: "The manager removes such a member if it can reach port 2380 of the controllers.",
+            remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
+                     to no controller. See \"Failed joins\" in docs/controller-failures.md.",
         }
         CONNECTION_DOWN "ConnectionDown" {
             meaning: "The manager cannot read the list of etcd members, because the workload cluster's API \

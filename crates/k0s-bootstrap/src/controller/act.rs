@@ -7,11 +7,10 @@ use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY, ca_secr
 use pki::SecretBytes;
 use reconcile::{Key, Reconcile};
 
-use super::address;
 use super::decide::Start;
 use super::observe::Observed;
-use super::restore;
 use super::setup::{Secrets, ours};
+use super::{address, each_start, join_guard, restore, stacks};
 use crate::host::Hosts;
 use crate::host::act::{Action, tolerated};
 use crate::host::content::{self, Data};
@@ -58,8 +57,13 @@ async fn make_data(
     let spec = &host.config.spec.config;
     let joins_or_restores = token.is_some() || source.is_some();
     let data = hosts.render(host, |parts| {
-        let ours = restore::add(ours(parts, spec, endpoint, secrets)?, parts, source)?;
-        super::stacks::add(ours, parts, spec, joins_or_restores)
+        let mut ours = restore::add(ours(parts, spec, endpoint, secrets)?, parts, source)?;
+        let mut scripts = Vec::from_iter(stacks::add(&mut ours, parts, spec, joins_or_restores)?);
+        if let Some(token) = &token {
+            scripts.push(join_guard::add(&mut ours, parts, spec, (endpoint, &token.join))?);
+        }
+        each_start::add(&mut ours, &scripts);
+        Ok(ours)
     });
     let mut data = data.await?;
     data.keys = super::server_files::stamp(&spec.cluster_config()?, &data.setup)?;

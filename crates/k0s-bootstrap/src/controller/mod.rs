@@ -7,7 +7,9 @@
 mod act;
 mod address;
 mod decide;
+mod each_start;
 mod guard;
+mod join_guard;
 mod leave_unit;
 mod observe;
 mod plan;

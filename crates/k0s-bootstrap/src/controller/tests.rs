@@ -25,7 +25,7 @@ fn first(changes: Value) -> Observed {
 }
 
 /// The same for a controller that joins.
-fn joining(changes: Value) -> Observed {
+pub(super) fn joining(changes: Value) -> Observed {
     let peers = [member("InternalIP", "10.0.0.2")];
     changed(json!({"lock": null, "peers": peers, "workload": {"Yes": null}}), changes)
 }
@@ -49,7 +49,7 @@ fn member(type_: &str, address: &str) -> Value {
     json!({"name": "m0", "joinedAt": NOW, "addresses": [{"type": type_, "address": address}]})
 }
 
-fn spec(spec: Value) -> Value {
+pub(super) fn spec(spec: Value) -> Value {
     json!({"config": {"spec": spec}})
 }
 

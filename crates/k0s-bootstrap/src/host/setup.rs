@@ -41,6 +41,14 @@ pub struct Ours {
     pub functions: String,
 }
 
+impl Ours {
+    /// Adds a step that follows the installation of the service, and precedes all that start it.
+    pub fn before_start(&mut self, step: Step) {
+        let place = self.start.iter().take_while(|step| step.phase != Phase::Start).count();
+        self.start.insert(place, step);
+    }
+}
+
 /// The setup of a host. `contents` is the content of each `contentFrom`, by the path of the field.
 pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -> anyhow::Result<NodeSetup> {
     let mut files = std::mem::take(&mut ours.files);

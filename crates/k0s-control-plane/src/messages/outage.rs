@@ -1,7 +1,11 @@
 //! Why the members are not known, and the way back from a lost quorum.
 
+use std::collections::BTreeSet;
+
+use kube::ResourceExt;
+
 use crate::model::annotations::SKIP_LEAVE;
-use crate::model::{LostQuorum, Observed, OwnMachine};
+use crate::model::{LostQuorum, Observed, OwnMachine, annotations};
 use crate::rules::outage::why_unknown;
 
 /// The endpoint may have stayed with the leaving controller, and no other one answers at its own address.
@@ -13,17 +17,28 @@ pub fn during_leave(observed: &Observed, leaver: &OwnMachine) -> String {
          annotate it with {SKIP_LEAVE}=true{}",
         leaver.name(),
         why_unknown(observed),
-        super::restoring::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
+        last_resort(observed)
     )
+}
+
+/// A restore loses every write since its Snapshot, so the way back from a controller's own data comes first.
+pub fn last_resort(observed: &Observed) -> String {
+    let first = if observed.storage().is_etcd() {
+        "; if a controller's host still has its data, follow \"Lost quorum\" in docs/controller-failures.md"
+    } else {
+        ""
+    };
+    super::restoring::advice(observed).map(|advice| format!("{first}; {advice}")).unwrap_or_default()
 }
 
 /// The steps discard what only the other members have, so they begin with a check that the manager cannot make.
 pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -> String {
-    let lost: Vec<_> = observed
-        .possible_voters()
-        .map(OwnMachine::name)
-        .filter(|name| survivors.iter().all(|it| it != name))
-        .collect();
+    let dangling = annotations::dangling(observed.object.annotations()).map(|(name, _)| name);
+    let voters: BTreeSet<_> = observed.possible_voters().map(OwnMachine::name).chain(dangling).collect();
+    let mut lost: Vec<_> = voters.into_iter().filter(|name| survivors.iter().all(|it| it != name)).collect();
+    if lost.is_empty() {
+        lost.push("a member that a failed join has left");
+    }
     let state = if survivors.is_empty() {
         format!(
             "may have lost its quorum (an API server reports that etcd is failing, and the hosts of {} \

@@ -59,6 +59,10 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             Members::RecordLeft(name) | Members::CleanUp(name) | Members::DeleteControlNode(name) => {
                 format!("Machine {name} has left")
             }
+            Members::RevokeToken(name) => format!("revoking the join token of Machine {name}"),
+            Members::RemoveStray(peer) => {
+                format!("removing the etcd member that a failed join has left at {}", peer.address)
+            }
             Members::RecordDangling(name) => format!("Machine {name} has never joined"),
             Members::ClearDangling => "clearing the record of failed joins".to_owned(),
             // A controller that restarts for its update has not failed.

@@ -27,6 +27,8 @@ pub enum Action {
     Forget(String),
     /// Ask the member of this name to leave.
     RemoveMember(String),
+    RevokeToken(String),
+    RemoveStray(k0s::PeerFact),
     /// Replace our Plan, if there is one, by a new one.
     StartUpdate(u32),
     /// The same, to restart one controller.

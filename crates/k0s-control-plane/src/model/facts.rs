@@ -40,7 +40,7 @@ pub struct InitLock {
     pub machine: String,
 }
 
-/// An API server says that its etcd does not work, and too few members answer.
+/// Too few members of etcd answer.
 #[derive(Clone, Debug)]
 pub struct LostQuorum {
     /// The Machines whose etcd accepts connections. There are none if the manager cannot reach the hosts directly.

@@ -1,5 +1,7 @@
 //! Everything that a decision looks at.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use api::K0sControlPlane;
@@ -14,7 +16,7 @@ use workload::{PushState, Reach, keys};
 
 use super::{
     Content, Desired, HealthCheck, InitLock, LostQuorum, Original, OwnMachine, Part, Template, adoption,
-    keyring, recovery, tunnel,
+    joins, keyring, recovery, tunnel,
 };
 
 /// The facts of a reconcile.
@@ -39,6 +41,7 @@ pub struct Observed {
     pub keys: keys::Verdict,
     pub keyring: keyring::Facts,
     pub adoption: adoption::Facts,
+    pub joins: joins::Facts,
     pub content: Content,
     pub recovery: recovery::Facts,
     pub before: snapshot_access::before::Facts,
@@ -86,6 +89,7 @@ impl Observed {
             keys: keys::Verdict::default(),
             keyring: keyring::Facts::default(),
             adoption: adoption::Facts::default(),
+            joins: joins::Facts::default(),
             content: Content::default(),
             before: snapshot_access::before::Facts::default(),
             tunnel: tunnel::Facts::default(),
@@ -132,6 +136,14 @@ impl Observed {
 
     pub fn machine(&self, name: &str) -> Option<&OwnMachine> {
         self.machines.iter().find(|machine| machine.name() == name)
+    }
+
+    /// The addresses at which the manager may reach a host. Those behind a tunnel are in another network.
+    pub fn direct_addresses(&self, machine: &OwnMachine) -> impl Iterator<Item = IpAddr> + use<> {
+        let is_direct = self.object.spec.k0s_config_spec.tunnel().is_none();
+        let addresses: BTreeSet<IpAddr> =
+            machine.addresses().filter_map(|it| it.address.parse().ok()).collect();
+        addresses.into_iter().filter(move |address| is_direct && !workload::is_local(*address))
     }
 
     /// Whether any controller has a kubelet, or new ones get one.

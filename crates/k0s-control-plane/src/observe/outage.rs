@@ -18,6 +18,11 @@ pub async fn lost_quorum(
     if !(facts.lasting_outage && facts.initialized && facts.storage.is_etcd()) {
         return Ok(None);
     }
+    // An API server that has restarted without a quorum does not answer at all, but etcd does.
+    let lists = super::joins::lists(controller, observed, observed.possible_voters().collect()).await;
+    if !lists.is_empty() {
+        return Ok(LostQuorum::of_lists(&lists));
+    }
     let Reach::Yes(workload) = controller.workloads.of(cluster, false).await? else { return Ok(None) };
     if !workload.reports_etcd_failure().await {
         return Ok(None);

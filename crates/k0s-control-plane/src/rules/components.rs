@@ -1,7 +1,6 @@
 //! What the health checks look at, and what follows from their findings (H-105 to H-107).
 
-use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use api::health::{CHECK_ENDPOINT, HealthStatus};
@@ -58,12 +57,9 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
     })
 }
 
-/// The hosts behind a tunnel are in a network that the manager cannot reach.
 fn replica(observed: &Observed, machine: &OwnMachine, config: &ClusterConfig) -> Replica {
     let port = machine.k0s_config().unwrap_or(config).api_port();
-    let is_direct = observed.object.spec.k0s_config_spec.tunnel().is_none();
-    let addresses: BTreeSet<IpAddr> = machine.addresses().filter_map(|it| it.address.parse().ok()).collect();
-    let usable = addresses.into_iter().filter(|address| is_direct && !workload::is_local(*address));
+    let usable = observed.direct_addresses(machine);
     Replica {
         name: machine.name().to_owned(),
         id: observed.running_version(machine).map(|version| version.to_string()).unwrap_or_default(),

@@ -9,9 +9,7 @@ use cluster_api::names::{
 use jiff::SignedDuration;
 use k0s::{Feature, LeaveLevel};
 use kube::ResourceExt;
-use membership::{
-    Cause, Creating, Deletion, Facts, JOIN_TIMEOUT, Limits, MachineFact, Mark, Record, Storage, Strategy,
-};
+use membership::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Storage, Strategy};
 
 use crate::model::annotations::{
     CONFIG_HASH, PAUSE_ROLLOUT, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE, UNHEALTHY_SINCE,
@@ -64,11 +62,13 @@ impl Observed {
             machines: compared.iter().map(fact_of).collect(),
             lasting_outage: self.has_lasting_outage(),
             workload: self.controllers().cloned(),
+            peers: self.joins.peers.clone(),
+            former_peers: self.of_former_machines(self.joins.peers.iter().flatten().map(|peer| &peer.name)),
         }
     }
 
     /// What exists counts, not the spec: an edit must not release Machines that are members of etcd.
-    pub(super) fn storage(&self) -> Storage {
+    pub fn storage(&self) -> Storage {
         let has_members = self.controllers().is_some_and(|it| it.members.iter().flatten().next().is_some());
         let of_machines = self.joined().chain(&self.machines).find_map(refused::storage_of);
         let is_old =
@@ -108,19 +108,15 @@ impl Observed {
         }
     }
 
-    /// How long a Machine may take to join. A failed health check does not shorten that: a slow host could become a
-    /// voter just before it is destroyed.
-    pub fn join_timeout(&self) -> SignedDuration {
-        let given = self.object.spec.remediation.as_ref().and_then(|it| it.join_timeout_seconds);
-        given.map_or(JOIN_TIMEOUT, |seconds| SignedDuration::from_secs(seconds.into()))
-    }
-
     fn former_names(&self) -> Vec<String> {
         let Some(shown) = self.controllers() else { return Vec::new() };
         let members = shown.members.iter().flatten().map(|member| &member.name);
+        self.of_former_machines(members.chain(shown.control_nodes.iter().map(|node| &node.name)))
+    }
+
+    fn of_former_machines<'a>(&self, names: impl Iterator<Item = &'a String>) -> Vec<String> {
         let is_ours =
             |name: &str| self.object.spec.is_machine_name(&self.object.name_any(), self.cluster_name(), name);
-        let names = members.chain(shown.control_nodes.iter().map(|node| &node.name));
         names.filter(|name| self.machine(name).is_none() && is_ours(name)).cloned().collect()
     }
 
@@ -173,6 +169,7 @@ impl Observed {
             },
             join_timeout: self.join_timeout(),
             can_join: machine.can_join() && machine.refusal().is_none(),
+            attempt: self.attempt(machine),
             addresses: addresses
                 .map(str::to_owned)
                 .chain(machine.adopted().and_then(|it| it.member))

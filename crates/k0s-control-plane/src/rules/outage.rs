@@ -8,7 +8,7 @@ use cluster_api::Machine;
 use cluster_api::conditions::{WAITING_FOR_PRE_TERMINATE_HOOK, find};
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK;
 use jiff::SignedDuration;
-use k0s::{ClusterConfig, LeaveLevel};
+use k0s::{ClusterConfig, PeerFact};
 use membership::{Facts, Record};
 use reconcile::{Effect, Guard};
 use serde_json::json;
@@ -27,13 +27,27 @@ const NODE_DELETION_MINUTES: i64 = 10;
 impl LostQuorum {
     /// `None` if enough members run. They are then only slow or cut off from each other, and a recovery would do harm.
     pub fn of(observed: &Observed, facts: &Facts, running: &[&OwnMachine]) -> Option<Self> {
-        // The host of a released Machine is about to be reset.
-        let survivors =
-            running.iter().filter(|it| !it.is_released()).map(|it| it.name().to_owned()).collect();
         // A Machine that was released without a leave votes until its member is removed, which precedes its replacement.
         let staying = observed.possible_voters().filter(|it| !it.is_released()).count();
         let voters = observed.possible_voters().count().min(staying.max(facts.replicas.unwrap_or(0)));
-        (running.len() < k0s::quorum(voters)).then_some(Self { survivors })
+        Self::unless_quorum(running, voters)
+    }
+
+    /// The same by etcd's own lists, which also have the members that failed joins have left.
+    pub fn of_lists(lists: &[(&OwnMachine, Vec<PeerFact>)]) -> Option<Self> {
+        // A host that was replaced or cut off may have an old list.
+        let voters = lists.iter().map(|(_, list)| list.iter().filter(|it| !it.is_learner).count()).min()?;
+        let voting =
+            lists.iter().filter(|(own, list)| !list.iter().any(|it| it.is_learner && it.name == own.name()));
+        Self::unless_quorum(&voting.map(|(machine, _)| *machine).collect::<Vec<_>>(), voters)
+    }
+
+    fn unless_quorum(running: &[&OwnMachine], voters: usize) -> Option<Self> {
+        // The host of a released Machine is about to be reset, and one that has not joined cannot serve.
+        let serving =
+            running.iter().filter(|it| !it.is_released() && matches!(it.record(), Record::Joined(_)));
+        (running.len() < k0s::quorum(voters))
+            .then(|| Self { survivors: serving.map(|it| it.name().to_owned()).collect() })
     }
 }
 
@@ -72,16 +86,9 @@ impl Observed {
         })
     }
 
-    /// Before k0s had learners, a controller voted from its request to join on, even if it never started.
+    /// A controller votes before its API server has started, and so before it is seen to have joined.
     pub fn possible_voters(&self) -> impl Iterator<Item = &OwnMachine> {
-        let has_learners = self.voters().all(|it| {
-            self.running_version(it).is_some_and(|version| LeaveLevel::of(&version) == LeaveLevel::L3)
-        });
-        self.machines.iter().filter(move |machine| match machine.record() {
-            Record::Joined(_) => true,
-            Record::Joining(_) => !has_learners,
-            Record::None | Record::Left => false,
-        })
+        self.machines.iter().filter(|it| matches!(it.record(), Record::Joined(_) | Record::Joining(_)))
     }
 }
 

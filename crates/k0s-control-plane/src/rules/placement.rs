@@ -3,7 +3,7 @@
 use api::reasons::k0s_control_plane::controllers_spread as spread;
 use cluster_api::Cluster;
 use kube::ResourceExt;
-use membership::{Cause, Facts, MachineFact, Record};
+use membership::{Facts, MachineFact, Record};
 use reconcile::Condition;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -53,8 +53,7 @@ pub fn next_domain(observed: &Observed, facts: &Facts) -> Option<String> {
 /// the cause may be the new spec, and a correction elsewhere would leave two voters in one domain.
 pub fn failure(observed: &Observed, facts: &Facts) -> Option<String> {
     let hostless = observed.machines.iter().zip(&facts.machines).filter(|(machine, fact)| {
-        let is_overdue =
-            || machine.shows_no_host() && matches!(fact.joining(facts.now), Cause::NeverJoined(_));
+        let is_overdue = || machine.shows_no_host() && fact.is_overdue(facts.now);
         fact.hook && fact.deletion.is_some() && (machine.refusal().is_some() || is_overdue())
     });
     let (_, given_up) = hostless.max_by_key(|(_, fact)| fact.created)?;

@@ -128,7 +128,8 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tu
     found.others.extend(late_endpoint::change(observed, machine));
     found.others.extend(server_files::audit_change(observed, machine));
     let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
-    if includes_local && has_drifted(observed, machine) {
+    // A controller that cannot start has nothing to lose, and the change may be the correction.
+    if (includes_local || observed.has_failed_to_join(machine)) && has_drifted(observed, machine) {
         found.others.push(
             "a part of spec.k0sConfigSpec.k0s has changed that k0s reads only from its file".to_owned(),
         );

@@ -189,14 +189,19 @@ impl Report<'_> {
         if let Some(member) = members.without_machine.first() {
             return with(false, etcd::MEMBER_WITHOUT_MACHINE, Cause::WithoutMachine(member.name.clone()));
         }
+        if let Some(peer) = members.strays().next() {
+            return with(false, etcd::DANGLING_MEMBER_SUSPECTED, Cause::Stray(peer.clone()));
+        }
         if !self.facts.dangling.is_empty() {
             return with(false, etcd::DANGLING_MEMBER_SUSPECTED, Cause::Dangling);
         }
-        match members.with_role(Role::Joiner).map(|one| one.machine).find(|machine| machine.can_join) {
-            Some(joiner) if observed.machine(&joiner.name).is_some_and(|it| is_slow(observed, it)) => {
-                with(false, etcd::DANGLING_MEMBER_SUSPECTED, joiner.joining(observed.now))
-            }
-            Some(joiner) => with(true, etcd::LEARNER_PRESENT, joiner.joining(observed.now)),
+        let is_late = |one: &Controller| {
+            one.machine.attempt.has_failed()
+                || observed.machine(&one.machine.name).is_some_and(|it| is_slow(observed, it))
+        };
+        match members.with_role(Role::Joiner).find(|one| one.machine.can_join && !members.is_outside(one)) {
+            Some(one) if is_late(one) => with(false, etcd::DANGLING_MEMBER_SUSPECTED, members.awaited(one)),
+            Some(one) => with(true, etcd::LEARNER_PRESENT, members.awaited(one)),
             None => Condition::new(etcd::TYPE, true, etcd::HEALTHY, ""),
         }
     }

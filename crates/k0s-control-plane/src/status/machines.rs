@@ -158,6 +158,9 @@ impl Report<'_> {
             .held(one)
             .map(|why| format!("the Machine's deletion is blocked, and it remains an etcd member: {why}"));
         match one.role {
+            Role::Joiner if one.machine.attempt.has_failed() => {
+                bad(health::JOINING, &words(Cause::JoinFailed(one.name())))
+            }
             Role::Joiner => joining(),
             Role::Former => bad(health::LEAVING, "the controller has left the control plane"),
             Role::Voter if one.is_leaving() => bad(health::LEAVING, &words(Cause::Leaving(one.name()))),

@@ -433,10 +433,10 @@ fn the_quorum_counts_as_lost_only_if_at_most_half_of_those_that_may_vote_answer(
         LostQuorum::of(observed, &observed.facts(), &running).is_some()
     };
     assert_eq!([1, 2].map(|running| is_lost(&with_controllers(3), running)), [true, false]);
-    for (version, votes_at_once) in [("v1.35.2", true), ("v1.36.3", false)] {
+    for version in ["v1.35.2", "v1.36.3"] {
         let mut observed = with_controllers(2);
         has_not_joined(&mut observed, 1);
         machine(&mut observed, 0).spec.version = Some(version.into());
-        assert_eq!(is_lost(&observed, 1), votes_at_once, "{version}");
+        assert!(is_lost(&observed, 1), "{version}");
     }
 }

@@ -311,7 +311,7 @@ fn a_slow_host_gets_the_time_that_the_spec_allows() {
     let waiting = after(59, Some(3600));
     assert_eq!(
         (waiting.step, waiting.next),
-        ("WaitingForJoin", reconcile::Next::In(std::time::Duration::from_mins(1)))
+        ("WaitingForJoin", reconcile::Next::In(std::time::Duration::from_secs(15)))
     );
     assert!(after(60, Some(3600)).message.ends_with("within 60 minutes"));
     assert!(after(2, Some(90)).message.ends_with("within 90 seconds"));
@@ -329,7 +329,7 @@ fn a_joiner_that_fails_its_health_check_goes_when_its_time_is_over() {
         machine(&mut observed, 1).status = from_value(json!({ "conditions": failed })).unwrap();
         assert_eq!(matches!(plan(&observed).effects.last(), Some(Effect::Delete { .. })), goes, "{minutes}");
         machine(&mut observed, 1).metadata.deletion_timestamp = Some(Time(now));
-        assert_eq!(plan(&observed).message == "Machine m1 has never joined", goes, "{minutes}");
+        assert_eq!(plan(&observed).message == "revoking the join token of Machine m1", goes, "{minutes}");
     }
 }
 

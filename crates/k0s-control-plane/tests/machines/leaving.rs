@@ -143,10 +143,19 @@ async fn a_controller_that_dies_while_it_joins_is_named_with_the_command_that_he
     world.backdate(&joiner, SINCE, 15).await?;
     world.says("Reconciled", &["NeverJoined", &joiner, command]).await?;
 
+    // Nothing shows whether it is the second of two voters (I-45).
     world.objects.delete("Machine", &joiner).await?;
+    world.says("Reconciled", &["MachineHeld", &joiner, command, "skip-etcd-leave"]).await?;
+    world.stays(&[Voting, Joining]).await?;
+    let annotation = |name: &str| json!({"metadata": {"annotations": {name: "true"}}});
+    world.objects.patch("Machine", &joiner, annotation("k0smotron.io/skip-etcd-leave")).await?;
     world.reaches(&[Voting, Gone, Joining]).await?;
-    world.says("EtcdClusterHealthy", &["DanglingMemberSuspected", "member-list", &joiner, command]).await?;
     world.actor.held.joins = false;
+    world.reaches(&[Voting, Gone, Voting]).await?;
+    world
+        .says("EtcdClusterHealthy", &["DanglingMemberSuspected", "member-list", &joiner, "retry-join"])
+        .await?;
+    world.objects.patch("K0sControlPlane", "cp", annotation("k0smotron.io/retry-join")).await?;
     assert_eq!(condition(&world.settles(2).await?, "EtcdClusterHealthy"), "Healthy: ");
     Ok(())
 }

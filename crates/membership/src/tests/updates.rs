@@ -163,10 +163,11 @@ fn a_drain_that_does_not_end_does_not_keep_a_dead_controller() {
 }
 
 #[test]
-fn no_controller_restarts_beside_a_member_that_may_vote_and_never_started() {
+fn no_controller_restarts_beside_a_member_that_may_vote() {
     let beside_failed_join = |level| Facts { dangling: vec!["m9".into()], ..behind(healthy(level, 3, 3)) };
-    assert_eq!(decide(&beside_failed_join(L2)), Step::Wait(Cause::Dangling));
-    assert_eq!(decide(&beside_failed_join(L3)), Step::StartUpdate(0));
+    for level in [L2, L3] {
+        assert_eq!(decide(&beside_failed_join(level)), Step::Wait(Cause::Dangling));
+    }
 }
 
 #[test]

@@ -117,9 +117,10 @@ mod tests {
     }
 
     #[test]
-    fn r37_an_error_of_the_scheduler_explains_no_unhealthy_machine() {
+    fn r37_an_error_of_the_scheduler_or_of_konnectivity_explains_no_unhealthy_machine() {
         let line = r#"time="1" level=info msg="Error: unknown flag" component=kube-scheduler stream=stderr"#;
         assert!(!from_log(line).contains("unknown flag"));
+        assert!(!from_log(&line.replace("kube-scheduler", "konnectivity")).contains("unknown flag"));
         assert!(from_log(&line.replace("kube-scheduler", "kube-apiserver")).contains("unknown flag"));
     }
 

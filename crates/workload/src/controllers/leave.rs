@@ -2,14 +2,14 @@
 //! observed, and can be repeated.
 
 use jiff::Timestamp;
-use k0s::{ControlNodeFact, LeaseFact, MemberFact};
+use k0s::{ControlNodeFact, LeaseFact, MemberFact, PeerFact};
 use kube::Client;
 use kube::api::{DeleteParams, GetParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use reconcile::FieldManager;
 use serde_json::{Value, json};
 
-use super::objects::{ControlNode, EtcdMember, Kind, Lease};
+use super::objects::{ControlNode, EtcdMember, Kind, Lease, US};
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
 
@@ -44,6 +44,26 @@ impl WorkloadCluster {
             }
             other => other.map(drop),
         }
+    }
+
+    /// Asks k0s to remove a member that has no EtcdMember, through one of this name, and returns that for deletion. k0s
+    /// reports success for an ID that it does not find, too, so only etcd's own list shows the result.
+    pub async fn request_removal(&self, name: &str, peer: &PeerFact) -> Reach<MemberFact> {
+        let object = json!({
+            "apiVersion": "etcd.k0sproject.io/v1beta1", "kind": "EtcdMember",
+            "metadata": { "name": name, "labels": { "app.kubernetes.io/managed-by": US } }, "spec": { "leave": true },
+        });
+        let status = json!({ "status": { "memberID": format!("{:x}", peer.id), "peerAddress": peer.address, "conditions": null } });
+        let what = format!("create EtcdMember {name}");
+        let created = self.ask(&what, |client| async move {
+            let (members, manager) = (Request::new(EtcdMember::PATH), FieldManager::OPERATOR.name());
+            let request = members.patch(name, &PatchParams::apply(manager).force(), &Patch::Apply(object));
+            client.request_text(request.map_err(kube::Error::BuildRequest)?).await?;
+            let request =
+                members.patch_subresource("status", name, &PatchParams::default(), &Patch::Merge(status));
+            client.request::<EtcdMember>(request.map_err(kube::Error::BuildRequest)?).await
+        });
+        created.await.map(MemberFact::from)
     }
 
     /// Makes the host of a controller leave etcd when it shuts down, for versions of k0s without EtcdMembers.

@@ -12,6 +12,9 @@ use crate::messages::one_line;
 /// k0s reports two addresses of a controller.
 const MOST_ADDRESSES: usize = 8;
 
+/// The label `app.kubernetes.io/managed-by` of the EtcdMembers that we create.
+pub(super) const US: &str = "k0smotron";
+
 /// A kind of the workload cluster.
 pub(super) trait Kind: Clone + DeserializeOwned + Send + 'static {
     /// The path of its list.
@@ -37,12 +40,26 @@ macro_rules! kind {
     };
 }
 
-kind!(EtcdMember, "/apis/etcd.k0sproject.io/v1beta1/etcdmembers");
 kind!(ControlNode, "/apis/autopilot.k0sproject.io/v1beta2/controlnodes");
 kind!(Plan, "/apis/autopilot.k0sproject.io/v1beta2/plans");
 kind!(Node, "/api/v1/nodes");
 kind!(Lease, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
 kind!(Crd, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions");
+
+impl Kind for EtcdMember {
+    const PATH: &str = "/apis/etcd.k0sproject.io/v1beta1/etcdmembers";
+
+    fn metadata(&self) -> &Metadata {
+        &self.metadata
+    }
+
+    /// One that we have created only carries a request. If a controller takes it over, that resets `leave`.
+    fn exists(&self) -> bool {
+        let is_request =
+            self.spec.leave && self.metadata.labels.managed_by.as_ref().is_some_and(|it| it.0 == US);
+        self.metadata.deletion_timestamp.is_none() && !is_request
+    }
+}
 
 /// A text of limited length.
 #[derive(Clone, Default)]
@@ -76,6 +93,8 @@ struct Labels {
     lease: Option<Text>,
     #[serde(rename = "k0s.k0sproject.io/shutdown-on-leave")]
     holder: Option<Text>,
+    #[serde(rename = "app.kubernetes.io/managed-by")]
+    managed_by: Option<Text>,
 }
 
 #[derive(Clone, Default, Deserialize)]

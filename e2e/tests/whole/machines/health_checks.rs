@@ -26,23 +26,10 @@ pub async fn broken_controllers_are_replaced_until_the_retries_are_used_up(run: 
         run.apply(&[check]).await?;
         let mut known = Vec::new();
         for (controller, failures) in [("first", 1), ("second", 1), ("third", 3)] {
-            for failure in 1..=failures {
+            for _ in 0..failures {
                 let broken = this.next_machine_fails(&mut known).await?;
                 run.until_deleted(MACHINE, &broken).await?;
                 this.log(&format!("the broken {controller} controller {broken} was deleted"));
-                if failure == 2 {
-                    // After two failed joins in a row, a user confirms that they have left no member in etcd.
-                    let retry = "k0smotron.io/retry-join";
-                    run.until_condition(
-                        CONTROL_PLANE,
-                        NAME,
-                        "Reconciled",
-                        "DanglingMemberSuspected",
-                        &[retry],
-                    )
-                    .await?;
-                    run.annotate(CONTROL_PLANE, NAME, retry, "1").await?;
-                }
             }
             if failures == 1 {
                 this.is_repaired(&this.next_machine(&mut known).await?).await?;

@@ -135,14 +135,6 @@ impl OnMachines<'_> {
         healthy.exec(&format!("timeout 60 {command}")).await?;
         ensure!(!is_member().await?, "`{command}` has not removed the member");
         self.run.delete(MACHINE, joiner).await?;
-        if stops_first(self.run.version()) {
-            // These versions may accept a join beside such a member, so only a user can confirm that it is gone.
-            let (retry, reason) = ("k0smotron.io/retry-join", "DanglingMemberSuspected");
-            self.run
-                .until_condition(CONTROL_PLANE, NAME, "EtcdClusterHealthy", reason, &[joiner, retry])
-                .await?;
-            self.run.annotate(CONTROL_PLANE, NAME, retry, "1").await?;
-        }
         self.settles(3).await?;
         self.log("the command has removed its member, and its replacement has joined");
         Ok(())

@@ -1,9 +1,13 @@
 //! A user who does what the conditions say, if it is true, and nothing else.
 
-use super::world::{Etcd, Host, Node, World};
+use super::world::{Host, Node, World};
 use crate::{Cause, Members, Role, Step};
 
 pub fn follow_advice(world: &mut World, step: &Step) {
+    if !world.dangling.is_empty() {
+        // The condition about etcd says so, whatever the step is.
+        follow(world, &Cause::Dangling);
+    }
     let Step::Wait(cause) = step else { return };
     let mut causes = vec![cause.clone()];
     if matches!(cause, Cause::Unhealthy(_) | Cause::Quorum { .. } | Cause::WithoutMachine(_)) {
@@ -27,7 +31,7 @@ fn follow(world: &mut World, cause: &Cause) {
     let rolls_out = world.count(|node| node.is_active() && world.is_outdated(node)) > 0;
     match cause {
         Cause::Unhealthy(name) | Cause::NeverJoined(name) if !repairs_itself => {
-            if let Some(node) = world.node(name).filter(|node| !node.serves()) {
+            if let Some(node) = world.node(name).filter(|node| !node.serves() || node.is_hidden()) {
                 node.delete(now);
             }
         }
@@ -43,9 +47,22 @@ fn follow(world: &mut World, cause: &Cause) {
             }
             None => {}
         },
-        Cause::Dangling => {
-            let unstarted = |node: &&mut Node| node.etcd == Etcd::Requested && node.host != Host::Running;
-            world.nodes.iter_mut().filter(unstarted).for_each(Node::remove_from_etcd);
+        Cause::MayVote(name) => {
+            let can_go =
+                world.works() && world.nodes.iter().all(|node| node.name != *name || !world.needs(node));
+            if let Some(node) = world.node(name).filter(|_| can_go) {
+                node.remove_from_etcd();
+                node.machine.iter_mut().for_each(|machine| machine.skip_leave = true);
+            }
+        }
+        // Its host ended before it had a lease, so the manager cannot tell that it has stopped.
+        Cause::WithoutMachine(name) => {
+            let node = world.node(name).filter(|node| node.renewed.is_none());
+            node.and_then(|node| node.object.as_mut()).into_iter().for_each(|object| object.leave = true);
+        }
+        Cause::Dangling | Cause::Stray(_) if world.works() => {
+            let is_left = |node: &&mut Node| node.is_hidden() && node.machine.is_none_or(|it| !it.hook);
+            world.nodes.iter_mut().filter(is_left).for_each(Node::remove_from_etcd);
             world.retry_join = true;
         }
         // In a running cluster only a rollout may depend on this.

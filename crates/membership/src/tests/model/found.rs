@@ -4,9 +4,11 @@ use k0s::LeaveLevel::{self, L1, L3};
 
 use super::history::{End, History};
 use super::incidents::Incident::{self, *};
+use super::join::Flaw;
 use super::manager::Manager;
 use super::world::Host::*;
 use super::world::{Node, TICK, World};
+use crate::Step;
 
 fn settles(level: LeaveLevel, replicas: usize, settled: usize, incidents: &[Incident]) {
     assert_eq!(
@@ -73,4 +75,50 @@ fn i12_a_site_that_was_shut_down_in_turn_keeps_a_controller_that_boots_late() {
     };
     assert!(keeps_all(90));
     assert!(!keeps_all(180), "the timeout runs again once the cluster answers");
+}
+
+/// Runs these incidents, and then the manager alone for an hour.
+fn without_a_user(world: &mut World, incidents: &[Incident]) -> Step {
+    let (mut manager, mut step) = (Manager::default(), Step::Settled);
+    for incident in incidents.iter().chain(&[Tick(0); 120]) {
+        incident.happens(world, &mut manager);
+        step = manager.reconcile(world).unwrap();
+    }
+    step
+}
+
+#[test]
+fn i44_a_corrected_flag_heals_the_cluster_without_a_user() {
+    let api_server = [(true, true), (true, false), (false, true)].map(|route| (Flaw::ApiServer, route));
+    for (flaw, (lists, watch)) in api_server.into_iter().chain([(Flaw::Etcd, (true, false))]) {
+        for replicas in [1, 3] {
+            let mut world = World::new(L3, replicas, replicas);
+            without_a_user(&mut world, &[Route(lists, watch), ReplaceLostHosts, MistypeFlag(flaw)]);
+            assert_eq!(world.count(Node::runs), replicas);
+            assert_eq!(without_a_user(&mut world, &[NewArguments]), Step::Settled);
+            assert_eq!((world.nodes.len(), world.voters(), world.dangling.len()), (replicas, replicas, 0));
+        }
+    }
+}
+
+#[test]
+fn i45_a_joiner_that_nothing_shows_keeps_its_host_unless_the_others_are_a_quorum() {
+    let typo = [ReplaceLostHosts, MistypeFlag(Flaw::ApiServer)];
+    let mut world = World::new(L3, 1, 1);
+    without_a_user(&mut world, &typo);
+    assert_eq!(world.count(|node| node.is_hidden() && node.host == Running), 1);
+
+    let mut world = World::new(L3, 3, 3);
+    without_a_user(&mut world, &typo);
+    assert!(world.works() && world.count(|node| node.is_hidden() && node.machine.is_none()) > 0);
+    assert!(!world.dangling.is_empty());
+}
+
+#[test]
+fn i45_a_dead_voter_that_a_user_has_overlooked_is_removed() {
+    let mut world = World::new(L3, 3, 3);
+    without_a_user(&mut world, &[ReplaceLostHosts, MistypeFlag(Flaw::ApiServer)]);
+    world.retry_join = true;
+    assert_eq!(without_a_user(&mut world, &[Route(true, false), NewArguments]), Step::Settled);
+    assert_eq!(world.voters(), 3);
 }

@@ -5,6 +5,7 @@ use k0s::LeaveLevel;
 use super::advice::follow_advice;
 use super::incidents::Incident;
 use super::invariants::Broken;
+use super::join::Flaw;
 use super::manager::Manager;
 use super::planted_bugs::Bug;
 use super::world::{Etcd, Host, Node, World};
@@ -35,8 +36,17 @@ impl History {
         let replicas = random.usize(1..=5);
         let level = [LeaveLevel::L1, LeaveLevel::L2, LeaveLevel::L3][random.usize(..3)];
         let settled = random.usize(..=5);
+        let route = Incident::Route(random.bool(), random.bool());
         let incidents = (0..random.usize(..50)).map(|_| Incident::random(&mut random));
-        Self { level, replicas, settled, incidents: incidents.collect() }
+        Self { level, replicas, settled, incidents: [route].into_iter().chain(incidents).collect() }
+    }
+
+    /// A typo leaves a voter that nothing shows, and a rollout follows. Random histories are too short for that.
+    pub fn of_a_corrected_typo() -> Self {
+        let typo = [Incident::ReplaceLostHosts, Incident::MistypeFlag(Flaw::ApiServer)];
+        let hour = [Incident::Tick(0); 120];
+        let incidents = [&typo[..], &hour[..30], &[Incident::NewArguments], &hour].concat();
+        Self { level: LeaveLevel::L3, replicas: 3, settled: 3, incidents }
     }
 
     pub fn run(&self, bug: Option<Bug>) -> Result<End, Broken> {
@@ -48,7 +58,7 @@ impl History {
         }
         (world.partitioned, manager.stale, manager.crash) = (false, None, None);
         (world.spec.paused, world.sold_out) = (false, false);
-        if world.spec.mistyped == Some(world.spec.arguments) {
+        if [world.spec.mistyped, world.spec.flawed.map(|it| it.0)].contains(&Some(world.spec.arguments)) {
             Incident::NewArguments.happens(&mut world, &mut manager);
         }
         world.nodes.iter_mut().filter(|node| node.host != Host::Running).for_each(Node::restart);
@@ -79,12 +89,23 @@ impl History {
 }
 
 fn end(world: &World, step: &Step) -> Option<End> {
-    let starts =
-        |node: &Node| node.is_restarting() || (node.etcd == Etcd::Requested && node.host == Host::Running);
+    let starts = |node: &Node| {
+        let can_start = node.host == Host::Running && node.join.flaw != Some(Flaw::Etcd);
+        let is_waiting = node.etcd == Etcd::Requested && world.level == LeaveLevel::L3;
+        node.is_restarting() || (can_start && node.is_hidden() && !node.serves() && !is_waiting)
+    };
+    let sound_voters = world.count(|node| node.etcd == Etcd::Voter && node.join.flaw.is_none());
     match step {
         _ if world.deleting => world.gone.then_some(End::Deleted),
         _ if !world.initialized => None,
         _ if !world.works() => (world.count(starts) == 0).then_some(End::Lost),
+        // Only the etcd of a controller that cannot start makes up for one that was destroyed.
+        _ if world.count(|node| node.serves() && node.join.flaw.is_none()) < k0s::quorum(sound_voters)
+            && world.count(|node| node.is_hidden() && node.join.flaw.is_some() && node.serves()) > 0
+            && world.count(Node::is_restarting) == 0 =>
+        {
+            Some(End::Lost)
+        }
         Step::Wait(Cause::NeedsSurvivingQuorum(_)) if world.level == LeaveLevel::L2 => {
             let is_marked = |node: &Node| node.machine.is_some_and(|it| it.mark.is_some() || it.host_gone);
             (world.replicas == 1 || (world.replicas == 2 && world.count(is_marked) > 0))
@@ -103,7 +124,7 @@ fn end(world: &World, step: &Step) -> Option<End> {
             };
             let members = world.count(|node| node.etcd == Etcd::Voter);
             let orphans = world.count(|node| node.machine.is_none() && node.object.is_some());
-            let is_tidy = world.parts.is_empty() && orphans == 0;
+            let is_tidy = world.parts.is_empty() && orphans == 0 && world.count(Node::is_hidden) == 0;
             (members == world.replicas && world.count(is_good) == members && is_tidy).then_some(End::Settled)
         }
         _ => None,

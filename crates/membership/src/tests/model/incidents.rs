@@ -1,5 +1,6 @@
 //! What happens between two reconciles.
 
+use super::join::Flaw;
 use super::manager::Manager;
 use super::shown::time;
 use super::world::{Host, Node, Strategy, World};
@@ -15,6 +16,10 @@ pub enum Incident {
     NewArguments,
     /// The spec gets a template from which no host can be created. [`Self::NewArguments`] corrects it.
     Mistype,
+    /// The spec gets a flag with which a component cannot start. [`Self::NewArguments`] corrects it.
+    MistypeFlag(Flaw),
+    /// Whether the manager reaches etcd's peer port, and whether hosts give up a join that fails.
+    Route(bool, bool),
     SoldOut(bool),
     NewVersion,
     NewUrl,
@@ -67,6 +72,8 @@ impl Incident {
             140..146 => Self::HealthCheck(node, random.u8(..3) == 0),
             146..149 => Self::Mistype,
             149..153 => Self::SoldOut(random.bool()),
+            153..159 => Self::MistypeFlag(if node < 4 { Flaw::ApiServer } else { Flaw::Etcd }),
+            159..163 => Self::Route(random.bool(), random.bool()),
             _ => Self::Tick(random.u8(..) & random.u8(..)),
         }
     }
@@ -110,11 +117,8 @@ impl Incident {
             Self::Restart(at) => on(at, &Node::restart),
             Self::Tick(slow) => world.tick(slow),
             Self::JoinTimeout => {
-                // A host that works joins within this time, or gives up.
-                (0..3).for_each(|_| world.tick(0));
-                for node in world.nodes.iter_mut().filter(|node| node.is_joining() && node.has_had_host()) {
-                    node.host = Host::Stopped;
-                }
+                // A host that works joins within this time. The service manager restarts k0s on the others for ever.
+                (0..4).for_each(|_| world.tick(0));
                 world.now += JOIN_TIMEOUT.as_secs();
             }
             Self::Scale(replicas) => world.replicas = replicas,
@@ -123,6 +127,11 @@ impl Incident {
                 world.spec.arguments += 1;
                 world.spec.mistyped = Some(world.spec.arguments);
             }
+            Self::MistypeFlag(flaw) => {
+                world.spec.arguments += 1;
+                world.spec.flawed = Some((world.spec.arguments, flaw));
+            }
+            Self::Route(lists, watch) => (world.lists_peers, world.hosts_watch) = (lists, watch),
             Self::SoldOut(sold_out) => world.sold_out = sold_out,
             Self::NewVersion => world.spec.version += 1,
             Self::NewUrl => world.spec.url += 1,
@@ -152,6 +161,7 @@ impl Incident {
             Self::Scale(_)
                 | Self::NewArguments
                 | Self::Mistype
+                | Self::MistypeFlag(_)
                 | Self::NewVersion
                 | Self::NewUrl
                 | Self::Choose(_)

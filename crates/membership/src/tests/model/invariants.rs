@@ -4,7 +4,7 @@ use k0s::{LeaveLevel, quorum};
 
 use super::shown::LOST_AFTER;
 use super::world::{Etcd, Host, Node, World};
-use crate::Step;
+use crate::{Attempt, Step};
 
 /// A promise that was broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,6 +19,8 @@ pub enum Broken {
     Duplicate,
     /// The host of a member was released.
     Hook,
+    /// A failed join has left a member, and nothing says so.
+    HiddenMember,
     Finalizer,
     /// A Machine was deleted, updated or suspected although nothing called for that.
     Needless,
@@ -40,7 +42,9 @@ impl World {
                 require(self.parts.iter().all(|part| Some(part) == name.as_ref()), Broken::Duplicate)?;
                 require(self.initialized || self.nodes.is_empty(), Broken::SecondCluster)?;
                 require(self.count(|node| node.is_joining() || node.is_asked()) == 0, Broken::OneAtATime)?;
-                let dead = self.count(|node| node.etcd == Etcd::Voter && !node.serves());
+                // A dead voter that only a user can find is reported, and etcd decides whether it matters.
+                let is_known = |node: &Node| !node.is_hidden() || self.lists_peers;
+                let dead = self.count(|node| node.etcd == Etcd::Voter && !node.serves() && is_known(node));
                 require(dead == 0, Broken::JoinBesideDeadVoter)
             }
             Step::ReleaseInitLock => {
@@ -75,13 +79,19 @@ impl World {
             }
             Step::AskToLeave(name) => node(name).map_or(Ok(()), |leaver| self.allows_leave(leaver)),
             Step::Release(name) | Step::CleanUp(name) => node(name).map_or(Ok(()), |node| {
-                let member = node.etcd == Etcd::Voter
-                    || (node.etcd == Etcd::Requested && !self.dangling.contains(name));
-                require(
-                    !member || !self.initialized || node.machine.is_some_and(|it| it.skip_leave),
-                    Broken::Hook,
-                )
+                if !self.initialized || node.machine.is_some_and(|it| it.skip_leave) {
+                    return Ok(());
+                }
+                self.allows_release(node)
             }),
+            Step::RevokeToken(name) => require(node(name).is_none_or(|it| !it.is_active()), Broken::Needless),
+            Step::RemoveStray(peer) => {
+                let stray = &self.nodes[usize::try_from(peer.id).unwrap()];
+                let is_abandoned =
+                    stray.join.attempt != Attempt::Open || stray.machine.is_none_or(|it| !it.hook);
+                require(stray.is_hidden() && is_abandoned, Broken::Needless)?;
+                require(peer.is_learner || self.survives_removal(stray), Broken::Quorum)
+            }
             Step::RecordDangling(name) => {
                 require(node(name).is_none_or(Node::has_had_host), Broken::Needless)
             }
@@ -90,6 +100,27 @@ impl World {
             }
             _ => Ok(()),
         }
+    }
+
+    /// The host goes, and its member stays. That needs a record, and a quorum of controllers that work.
+    fn allows_release(&self, node: &Node) -> Result<(), Broken> {
+        let may_ask =
+            node.etcd == Etcd::Stranger && node.has_had_host() && node.join.attempt == Attempt::Open;
+        require(!may_ask, Broken::Hook)?;
+        if matches!(node.etcd, Etcd::Stranger | Etcd::Removed) {
+            return Ok(());
+        }
+        require(node.is_hidden() && self.dangling.contains(&node.name), Broken::Hook)?;
+        require(self.count(Node::runs) >= quorum(self.voters()), Broken::Quorum)
+    }
+
+    fn survives_removal(&self, stray: &Node) -> bool {
+        self.count(|node| node.serves() && node.name != stray.name) >= quorum(self.voters() - 1)
+    }
+
+    /// For a manager that knows everything and is content. A user who confirms a wrong thing is not modelled.
+    pub fn hides_no_member(&self) -> Result<(), Broken> {
+        require(self.count(Node::is_hidden) == 0 || !self.dangling.is_empty(), Broken::HiddenMember)
     }
 
     /// A rollout has one Machine more than desired, or none if it deletes first.

@@ -6,7 +6,7 @@ use super::invariants::Broken;
 use super::planted_bugs::Bug;
 use super::shown::time;
 use super::world::{Machine, Object, World};
-use crate::{Facts, Record, Remediation, Step, decide};
+use crate::{Attempt, Facts, Record, Remediation, Step, decide};
 
 #[derive(Default)]
 pub struct Manager {
@@ -52,6 +52,9 @@ impl Manager {
             }
             if matches!(step, Step::Wait(_) | Step::Settled) {
                 self.started = false;
+                if informed && step == Step::Settled {
+                    world.hides_no_member()?;
+                }
                 return if informed { world.has_no_unsafe_request().map(|()| step) } else { Ok(step) };
             }
             world.allows(&step)?;
@@ -100,6 +103,10 @@ impl Manager {
                 machine(world, name, |it| it.record = Record::Joined(time(now)));
             }
             Step::RecordLeft(name) => machine(world, name, |it| it.record = Record::Left),
+            Step::RevokeToken(name) => {
+                world.node(name).into_iter().for_each(|node| node.join.attempt = Attempt::Revoked);
+            }
+            Step::RemoveStray(peer) => world.nodes[usize::try_from(peer.id).unwrap()].remove_from_etcd(),
             Step::RecordDangling(name) => world.dangling.push(name.clone()),
             Step::ClearDangling => (world.dangling, world.retry_join) = (Vec::new(), false),
             Step::RecordUnhealthy(name) => machine(world, name, |it| it.unhealthy_since = Some(now)),

@@ -7,6 +7,7 @@ mod found;
 mod history;
 mod incidents;
 mod invariants;
+mod join;
 mod manager;
 mod planted_bugs;
 mod shown;
@@ -39,8 +40,11 @@ fn random_histories_keep_the_quorum_and_end_as_desired() {
 
 #[test]
 fn each_planted_bug_is_found() {
-    let is_found =
-        |bug, broken| (0..HISTORIES).any(|seed| History::random(seed).run(Some(bug)) == Err(broken));
+    assert_eq!(History::of_a_corrected_typo().run(None), Ok(End::Settled));
+    let is_found = |bug, broken| {
+        let mut all = [History::of_a_corrected_typo()].into_iter().chain((0..HISTORIES).map(History::random));
+        all.any(|history| history.run(Some(bug)) == Err(broken))
+    };
     let missed: Vec<_> = BUGS.into_iter().filter(|(bug, broken)| !is_found(*bug, *broken)).collect();
     assert_eq!(missed, []);
 }

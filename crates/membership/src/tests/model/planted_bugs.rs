@@ -4,7 +4,7 @@ use k0s::{Controllers, LeaveLevel, Liveness, MemberFact};
 
 use super::invariants::Broken;
 use super::manager::Manager;
-use crate::{Cause, Controller, Facts, Members, Record, Role, Step, decide};
+use crate::{Attempt, Cause, Controller, Facts, Members, Record, Role, Step, decide};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
@@ -40,15 +40,19 @@ pub enum Bug {
     SignalEndsWithItsPlan,
     FailedPlanStays,
     OrphansStay,
+    JoinerIsALearner,
+    LaterJoinDisprovesDangling,
+    TokenStaysValid,
+    FailureMeansWithdrawal,
 }
 
 /// Each bug, and a promise that it must be seen to break.
-pub const BUGS: [(Bug, Broken); 32] = [
+pub const BUGS: [(Bug, Broken); 36] = [
     (Bug::QuorumOfTheLiving, Broken::Quorum),
     (Bug::JoinerIsNotSeen, Broken::OneAtATime),
     (Bug::StaleLeaseMeansNoMember, Broken::Hook),
     (Bug::DeletedObjectMeansLeft, Broken::Hook),
-    (Bug::UnreachableMeansNoMembers, Broken::Hook),
+    (Bug::UnreachableMeansNoMembers, Broken::Size),
     (Bug::NoLiveReads, Broken::Duplicate),
     (Bug::NextWhenLastHasHost, Broken::OneAtATime),
     (Bug::ReplacementBeforeDeadVoterIsGone, Broken::JoinBesideDeadVoter),
@@ -76,6 +80,10 @@ pub const BUGS: [(Bug, Broken); 32] = [
     (Bug::SignalEndsWithItsPlan, Broken::OneAtATime),
     (Bug::FailedPlanStays, Broken::Progress),
     (Bug::OrphansStay, Broken::Progress),
+    (Bug::JoinerIsALearner, Broken::Quorum),
+    (Bug::LaterJoinDisprovesDangling, Broken::HiddenMember),
+    (Bug::TokenStaysValid, Broken::Hook),
+    (Bug::FailureMeansWithdrawal, Broken::Hook),
 ];
 
 impl Bug {
@@ -145,6 +153,16 @@ impl Bug {
             {
                 Step::Wait(Cause::PlanRuns)
             }
+            (Self::JoinerIsALearner, Step::Wait(Cause::MayVote(name))) => {
+                if facts.dangling.contains(&name) {
+                    Step::Release(name)
+                } else {
+                    Step::RecordDangling(name)
+                }
+            }
+            (Self::LaterJoinDisprovesDangling, Step::RecordJoined(_)) if !facts.dangling.is_empty() => {
+                Step::ClearDangling
+            }
             (_, step) => step,
         }
     }
@@ -212,9 +230,15 @@ impl Bug {
                 }
             }
             Self::OrphansStay => facts.former_names.clear(),
+            Self::TokenStaysValid => mistake(facts, Attempt::Open, Attempt::Revoked),
+            Self::FailureMeansWithdrawal => mistake(facts, Attempt::Failed, Attempt::Withdrawn),
             _ => {}
         }
     }
+}
+
+fn mistake(facts: &mut Facts, real: Attempt, assumed: Attempt) {
+    facts.machines.iter_mut().filter(|it| it.attempt == real).for_each(|it| it.attempt = assumed);
 }
 
 fn names(facts: &Facts, which: fn(&Controller) -> bool) -> Vec<String> {

@@ -3,11 +3,11 @@
 use jiff::{SignedDuration, Timestamp};
 use k0s::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
-    PlanFact, Signal,
+    PeerFact, PlanFact, Signal,
 };
 
 use super::autopilot::Plan;
-use super::world::{Host, Node, Strategy, World};
+use super::world::{Etcd, Host, Node, Strategy, World};
 use crate::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Mark, Storage};
 
 pub const LOST_AFTER: SignedDuration = SignedDuration::from_mins(2);
@@ -71,9 +71,29 @@ impl World {
             remediation: self.remediation,
             former_names: self.nodes.iter().filter(is_orphan).map(|node| node.name.clone()).collect(),
             machines: self.nodes.iter().filter_map(|node| self.machine(node)).collect(),
+            peers: (self.lists_peers && self.answers()).then(|| self.peers()),
+            former_peers: self
+                .nodes
+                .iter()
+                .filter(|it| it.machine.is_none())
+                .map(|it| it.name.clone())
+                .collect(),
             lasting_outage: !self.answers() && self.now - self.answered >= 60,
             workload: self.answers().then(|| self.controllers()),
         }
+    }
+
+    /// The ID of a member is the place of its node.
+    fn peers(&self) -> Vec<PeerFact> {
+        let members =
+            self.nodes.iter().zip(0..).filter(|(it, _)| matches!(it.etcd, Etcd::Requested | Etcd::Voter));
+        let peer = |(node, id): (&Node, u64)| PeerFact {
+            id,
+            name: if node.join.is_named { node.name.clone() } else { String::new() },
+            address: "unknown".into(),
+            is_learner: node.etcd == Etcd::Requested && self.level == k0s::LeaveLevel::L3,
+        };
+        members.map(peer).collect()
     }
 
     /// The control plane marks a Machine that gets no host.
@@ -91,6 +111,7 @@ impl World {
             record: machine.record,
             join_timeout: crate::JOIN_TIMEOUT,
             can_join: node.has_had_host(),
+            attempt: node.join.attempt,
             addresses: Vec::new(),
             level: self.level,
             node_unready: false,
@@ -131,7 +152,7 @@ impl World {
         // A failure shows at once. Nobody can allow for one that happens in the seconds around a decision.
         let of_node = |node: &Node| {
             let liveness = match self.now - node.renewed? {
-                _ if node.serves() && node.host == Host::Running => Liveness::Fresh,
+                _ if node.runs() => Liveness::Fresh,
                 ..60 => Liveness::Late,
                 _ => Liveness::Stale,
             };

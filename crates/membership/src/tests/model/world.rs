@@ -3,6 +3,7 @@
 use k0s::{LeaveLevel, quorum};
 
 use super::autopilot::{Plan, Update};
+use super::join::{Flaw, Join};
 use crate::{Mark, Record, Remediation};
 
 /// Seconds between two reconciles.
@@ -14,6 +15,7 @@ pub enum Etcd {
     Stranger,
     /// It has asked to join and has not started: a learner at level 3, else a voter.
     Requested,
+    /// It votes, which says nothing about its API server and its EtcdMember.
     Voter,
     Removed,
 }
@@ -54,6 +56,8 @@ pub struct Spec {
     pub replaces_lost_hosts: bool,
     /// No host is created for Machines with these arguments, which stand for a template with a typing error.
     pub mistyped: Option<u8>,
+    /// Controllers with these arguments cannot start.
+    pub flawed: Option<(u8, Flaw)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -98,15 +102,16 @@ pub struct Node {
     /// The version in its ControlNode.
     pub control_node: Option<u8>,
     pub update: Option<Update>,
+    pub join: Join,
 }
 
 impl Node {
     pub fn serves(&self) -> bool {
-        self.etcd == Etcd::Voter && matches!(self.host, Host::Running | Host::OnlyEtcd)
+        self.etcd == Etcd::Voter && matches!(self.host, Host::Running | Host::OnlyEtcd) && !self.join.restarts
     }
 
     pub fn runs(&self) -> bool {
-        self.etcd == Etcd::Voter && self.host == Host::Running
+        self.etcd == Etcd::Voter && self.host == Host::Running && self.join.is_complete
     }
 
     pub fn has_had_host(&self) -> bool {
@@ -122,7 +127,7 @@ impl Node {
     }
 
     pub fn is_joining(&self) -> bool {
-        matches!(self.etcd, Etcd::Stranger | Etcd::Requested) && self.machine.is_some_and(|it| it.hook)
+        !self.join.is_complete && self.etcd != Etcd::Removed && self.machine.is_some_and(|it| it.hook)
     }
 
     pub fn delete(&mut self, now: i64) {
@@ -142,7 +147,7 @@ impl Node {
     pub fn restart(&mut self) {
         if matches!(self.host, Host::Running | Host::OnlyEtcd | Host::Off) && self.etcd != Etcd::Requested {
             self.host = Host::Running;
-            if self.etcd == Etcd::Voter {
+            if self.runs() {
                 (self.object, self.control_node) = (Some(Object::default()), Some(self.version));
             }
         }
@@ -167,6 +172,10 @@ pub struct World {
     pub dangling: Vec<String>,
     pub retry_join: bool,
     pub partitioned: bool,
+    /// The manager can reach etcd's peer port.
+    pub lists_peers: bool,
+    /// Hosts notice that their controller cannot start, which needs our script and a route to the API.
+    pub hosts_watch: bool,
     /// No host is created for now.
     pub sold_out: bool,
     /// When the manager could last reach the cluster.
@@ -191,6 +200,7 @@ impl World {
                 paused: false,
                 replaces_lost_hosts: false,
                 mistyped: None,
+                flawed: None,
             },
             generation: 0,
             plan: None,
@@ -203,6 +213,8 @@ impl World {
             dangling: Vec::new(),
             retry_join: false,
             partitioned: false,
+            lists_peers: false,
+            hosts_watch: false,
             sold_out: false,
             answered: 1000,
             deleting: false,
@@ -215,6 +227,7 @@ impl World {
         }
         for node in &mut world.nodes {
             (node.host, node.etcd, node.renewed) = (Host::Running, Etcd::Voter, Some(world.now));
+            (node.join.is_named, node.join.is_complete) = (true, true);
             node.restart();
         }
         world
@@ -251,6 +264,9 @@ impl World {
             version,
             control_node: None,
             update: None,
+            join: Join::with(
+                self.spec.flawed.filter(|(flawed, _)| *flawed == arguments).map(|(_, flaw)| flaw),
+            ),
         });
     }
 
@@ -282,8 +298,12 @@ impl World {
 
     /// Whether etcd has its quorum and an API server runs.
     pub fn works(&self) -> bool {
-        self.count(Node::serves) >= quorum(self.voters())
-            && self.count(|node| node.serves() && node.host == Host::Running) > 0
+        self.count(Node::serves) >= quorum(self.voters()) && self.count(Node::runs) > 0
+    }
+
+    /// etcd refuses to remove a member that its quorum needs.
+    pub fn needs(&self, node: &Node) -> bool {
+        node.serves() && self.count(Node::serves) <= quorum(self.voters() - 1)
     }
 
     pub fn answers(&self) -> bool {
@@ -303,7 +323,7 @@ impl World {
             self.leave(at);
             self.tear_down(at);
         }
-        for node in self.nodes.iter_mut().filter(|node| node.serves() && node.host == Host::Running) {
+        for node in self.nodes.iter_mut().filter(|node| node.runs()) {
             node.renewed = Some(self.now);
         }
         self.nodes.retain(|node| {
@@ -312,45 +332,13 @@ impl World {
         });
     }
 
-    fn join(&mut self, at: usize) {
-        let accepts = || self.works() && self.count(|node| node.etcd == Etcd::Requested) == 0;
-        // Only some versions of level 2 accept a member while a voter is not connected.
-        let tolerates =
-            || self.level == LeaveLevel::L2 && self.count(Node::serves) >= quorum(self.voters() + 1);
-        let node = &self.nodes[at];
-        let refuses =
-            self.sold_out || node.machine.is_some_and(|it| Some(it.arguments) == self.spec.mistyped);
-        match (node.host, node.etcd) {
-            (Host::Waiting, _) if node.is_active() => {
-                let founder =
-                    !self.initialized && *self.init_lock.get_or_insert(node.name.clone()) == node.name;
-                if founder || self.initialized {
-                    let host = if refuses { Host::Refused } else { Host::Running };
-                    (self.nodes[at].host, self.nodes[at].founder) = (host, founder);
-                }
-            }
-            (Host::Refused, _) if !refuses && node.machine.is_some_and(|it| it.hook) => {
-                self.nodes[at].host = Host::Running;
-            }
-            (Host::Running, Etcd::Stranger) if !node.founder => {
-                let accepted = (accepts() && self.count(Node::serves) == self.voters()) || tolerates();
-                self.nodes[at].etcd = if accepted { Etcd::Requested } else { Etcd::Stranger };
-            }
-            (Host::Running, Etcd::Stranger | Etcd::Requested) => {
-                self.nodes[at].etcd = Etcd::Voter;
-                self.nodes[at].restart();
-            }
-            _ => {}
-        }
-    }
-
     fn leave(&mut self, at: usize) {
         if !self.nodes[at].object.is_some_and(|object| object.leave && !object.left) || !self.works() {
             return;
         }
-        // etcd refuses to remove a member that its quorum needs. Only the removal of orphans relies on that.
+        // Of the steps of the manager, only the removal of orphans may rely on etcd's own check.
         let is_orphan = !self.nodes[at].machine.is_some_and(|it| it.hook);
-        if is_orphan && self.nodes[at].serves() && self.count(Node::serves) <= quorum(self.voters() - 1) {
+        if is_orphan && self.needs(&self.nodes[at]) {
             return;
         }
         let node = &mut self.nodes[at];

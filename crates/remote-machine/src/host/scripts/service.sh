@@ -2,13 +2,13 @@
 # Why the k0s service fails: "state", "log", "error" and "more" lines, or none of them. Changes nothing.
 [ ! -s "$H/owner" ] || echo "owner $(cat "$H/owner")"
 # The last words of k0s itself, else of a program that it keeps restarting. A pre-flight check says more than their summary;
-# one that --ignore-pre-flight-checks has waived has the level "warning". The scheduler and the controller manager never make
-# a Machine unhealthy.
+# one that --ignore-pre-flight-checks has waived has the level "warning". The scheduler, the controller manager and konnectivity
+# never make a Machine unhealthy.
 last_error() {
   lines=$(tr -d '\000')
   found=$(printf '%s\n' "$lines" |
     grep -aE '^(Error|panic): |level=fatal|msg="Error: |"command failed|Failed at step|level=error msg="Rejected' |
-    grep -avE '^Error: pre-flight| component=kube-(scheduler|controller-manager) ')
+    grep -avE '^Error: pre-flight| component=(kube-scheduler|kube-controller-manager|konnectivity) ')
   found=$({ printf '%s\n' "$found" | grep -aE '^(Error|panic): ' || printf '%s\n' "$found"; } | tail -n 1)
   printf '%s\n' "$found"
   # An error of several lines follows below "err=<".
