@@ -195,7 +195,10 @@ impl ImageBuilder {
     pub fn build(mut self, path: &Path) -> Result<()> {
         for program in std::mem::take(&mut self.libraries_of) {
             for library in shared_libraries(&program)? {
-                let at = library.to_string_lossy().into_owned();
+                // An image has no cache of the loader, so that searches only the standard folders.
+                let is_standard = ["/lib", "/lib64", "/usr/lib"].iter().any(|it| library.starts_with(it));
+                let moved = Path::new("/lib").join(library.file_name().unwrap_or_default());
+                let at = if is_standard { &library } else { &moved }.to_string_lossy().into_owned();
                 self = self.file(&library, &at, 0o755);
             }
         }
