@@ -140,7 +140,7 @@ reasons! {
                      Fix the error, and then delete the Machine so that it is replaced.",
         }
         JOIN_FAILED "JoinFailed" {
-            meaning: "etcd or the API server of a new controller cannot start, so its host has given up the join.",
+            meaning: "A component of a new controller cannot start, so its host has given up the join.",
             next: "The other controllers stay. The manager replaces the Machine as soon as the spec changes.",
             remedy: "Correct the flag or the file in spec.k0sConfigSpec that the message names. If the host is \
                      the cause, delete the Machine.",
