@@ -1,11 +1,10 @@
 //! From text to values.
 
-use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Map, Value};
-use serde_saphyr::granit_parser::{ErrorKind, Event, Parser, ScalarStyle, ScanError, Span, Tag};
+use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 
 use crate::scalar::resolve;
 
@@ -24,8 +23,6 @@ pub struct Error {
     pub line: usize,
     /// The cause.
     pub why: String,
-    /// Go's library accepts any indentation within quotes, so more of it mends the line and changes no value.
-    lacks_indentation: bool,
 }
 
 /// What a text contains.
@@ -39,19 +36,9 @@ pub struct Documents {
 
 /// Reads a text that has at most this many values, with its aliases expanded.
 pub fn read(text: &str, most_values: usize) -> Result<Documents, Error> {
-    let (mut text, mut spent) = (Cow::Borrowed(text), 0);
-    loop {
-        let mut reader = Reader { spent, most_values, ..Reader::default() };
-        match reader.documents(&text) {
-            Err(error) if error.lacks_indentation => {
-                reader.spend(text.len())?;
-                let start = text.split_inclusive('\n').take(error.line - 1).map(str::len).sum();
-                spent = reader.spent;
-                text.to_mut().insert_str(start, &" ".repeat(BYTES_OF_A_VALUE));
-            }
-            result => return result.map(|values| Documents { values, repeated_key: reader.repeated_key }),
-        }
-    }
+    let mut reader = Reader { most_values, ..Reader::default() };
+    let values = reader.documents(text)?;
+    Ok(Documents { values, repeated_key: reader.repeated_key })
 }
 
 /// Reads a kubeconfig. As for Go, a field that is `null` is not set, and a name that is not set is empty.
@@ -105,14 +92,8 @@ impl Reader {
     /// The beginning of the next node; `None` at the end of a list, a mapping or the text.
     fn next<'a>(&mut self, events: Events<'_, 'a>) -> Result<Option<Event<'a>>, Error> {
         for next in events {
-            let (event, span) = next.map_err(|error| Error {
-                line: error.marker().line(),
-                why: error.info(),
-                lacks_indentation: matches!(
-                    error.kind(),
-                    ErrorKind::InvalidQuotedScalarIndent | ErrorKind::TabInIndentation
-                ),
-            })?;
+            let (event, span) =
+                next.map_err(|error| Error { line: error.marker().line(), why: error.info() })?;
             self.line = span.start.line();
             match event {
                 Event::SequenceEnd { .. } | Event::MappingEnd { .. } => break,
@@ -221,6 +202,6 @@ impl Reader {
     }
 
     fn error(&self, why: &str) -> Error {
-        Error { line: self.line, why: why.to_owned(), lacks_indentation: false }
+        Error { line: self.line, why: why.to_owned() }
     }
 }

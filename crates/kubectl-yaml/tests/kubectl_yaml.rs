@@ -55,13 +55,13 @@ fn a_small_text_cannot_take_much_memory_stack_or_time() {
     for (text, limit) in [
         (chain("[", "]"), "limit of 250000 values"),
         (format!("- &a {}\n{}", "x".repeat(500_000), "- *a\n".repeat(100_000)), "limit of 250000 values"),
-        (format!("a: '{}'", "x\n".repeat(500_000)), "limit of 250000 values"),
         (chain(&"[".repeat(90), &"]".repeat(90)), "limit of 200 levels"),
         ("&a [*a]".to_owned(), "own anchor"),
     ] {
         let error = kubeconfig(&text).unwrap_err().to_string();
         assert!(error.contains(limit), "{error}");
     }
+    assert_eq!(kubeconfig(&format!("a: '{}'", "x\n".repeat(500_000))).unwrap()["a"], "x ".repeat(500_000));
 }
 
 const PIECES: &str = "(SECRET|é|: |- |---|<<|&a |\\*a|0|1e|y|[\t\n\r \\[\\]{}'\"#|>!%.,_\u{85}]){0,12}";
