@@ -110,7 +110,7 @@ impl<'a, T> Comparison<'a, T> {
     pub fn row(&mut self, what: &str, target: Option<f64>, figure: impl Fn(&T) -> f64) {
         let [ours, go] = self.sides.map(figure);
         let ratio = if go > 0.0 { format!("{:.2}", ours / go) } else { String::new() };
-        let target = target.map(|it| it.to_string()).unwrap_or_default();
+        let target = target.map_or_default(|it| it.to_string());
         self.table.row(what, [format!("{ours:.1}"), format!("{go:.1}"), ratio, target]);
     }
 

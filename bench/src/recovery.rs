@@ -106,7 +106,7 @@ struct Outcome {
 }
 
 async fn happen(bed: &Bed, event: Event) -> Outcome {
-    let name = event.to_possible_value().map(|it| it.get_name().to_owned()).unwrap_or_default();
+    let name = event.to_possible_value().map_or_default(|it| it.get_name().to_owned());
     let result = match event {
         Event::MistypedFlag => Box::pin(flag::mistype(bed, &name)).await,
         Event::FullByObjects => Box::pin(volume::fill_with_objects(bed, &name)).await,

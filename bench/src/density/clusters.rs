@@ -51,7 +51,7 @@ impl Shape {
     /// The object of a cluster with this version of k0s and this `spec.service`.
     pub fn cluster(self, name: &str, version: &str, service: &Value) -> Value {
         // The k0s images of the test bed set GOGC to spend memory instead of CPU. An empty value undoes that.
-        let gogc = json!({"name": "GOGC", "value": self.gogc.map(|it| it.to_string()).unwrap_or_default()});
+        let gogc = json!({"name": "GOGC", "value": self.gogc.map_or_default(|it| it.to_string())});
         let template = |container| json!({"spec": {"containers": [{"name": container, "env": [gogc]}]}});
         let mut spec = json!({
             "version": version, "storage": {"type": self.storage.name()}, "service": service,

@@ -69,7 +69,7 @@ pub fn starts(all: &BTreeMap<Side, Vec<Start>>) -> String {
     let mut each = Table::new(["cluster".to_owned()].into_iter().chain(all.keys().flat_map(columns)));
     for index in 0..all.values().map(Vec::len).max().unwrap_or_default() {
         let cells = |it: &Start| [cell(it.answers, 1), cell(it.cpu, 1), cell(it.others, 2)];
-        let cells = all.values().flat_map(|starts| starts.get(index).map(cells).unwrap_or_default());
+        let cells = all.values().flat_map(|starts| starts.get(index).map_or_default(cells));
         each.row((index + 1).to_string(), cells);
     }
     format!("{}\n{each}", profile.table)

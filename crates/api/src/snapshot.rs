@@ -158,6 +158,6 @@ impl Snapshot {
     /// When it was taken, or else requested.
     pub fn time(&self) -> jiff::Timestamp {
         let taken = self.spec.stored.as_ref().and_then(|stored| stored.taken_at.as_ref());
-        taken.or(self.metadata.creation_timestamp.as_ref()).map(|time| time.0).unwrap_or_default()
+        taken.or(self.metadata.creation_timestamp.as_ref()).map_or_default(|time| time.0)
     }
 }

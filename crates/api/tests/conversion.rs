@@ -148,7 +148,7 @@ fn p_5_numbers_empty_lists_and_any_depth_stay_the_text_that_they_were() {
     );
     let converted =
         text_in(V1Beta2, Kind::named("Cluster").unwrap(), &RawValue::from_string(text.clone()).unwrap());
-    assert!(converted == text.replace("v1beta1", "v1beta2").replace("controllerPlane", "controlPlane"));
+    assert_eq!(converted, text.replace("v1beta1", "v1beta2").replace("controllerPlane", "controlPlane"));
 }
 
 #[test]

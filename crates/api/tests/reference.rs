@@ -59,7 +59,7 @@ fn page(kind: &Kind) -> String {
     );
     let mut tables = BTreeMap::<&str, String>::new();
     let row = |path: &str, field: &Value, in_v1beta1: &str, is_released: bool| {
-        let default = field.get("default").map(|value| format!("`{value}`")).unwrap_or_default();
+        let default = field.get("default").map_or_default(|value| format!("`{value}`"));
         let meaning = field["description"]
             .as_str()
             .unwrap_or_default()

@@ -87,7 +87,7 @@ fn type_of(schema: &Value) -> String {
     if schema["x-kubernetes-int-or-string"] == true {
         return "int-or-string".to_owned();
     }
-    let format = schema["format"].as_str().map(|format| format!("({format})")).unwrap_or_default();
+    let format = schema["format"].as_str().map_or_default(|format| format!("({format})"));
     let unknown =
         if schema["x-kubernetes-preserve-unknown-fields"] == true { " preserve-unknown" } else { "" };
     format!("{}{format}{unknown}", schema["type"].as_str().unwrap_or_default())

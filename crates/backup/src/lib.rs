@@ -95,6 +95,6 @@ fn of_control_planes<K: ControlPlane>(control_planes: &Cache<K>, snapshots: Cach
     Triggers::new().by(control_planes, move |change| {
         let changed = change.entry().filter(|_| change.differs(|it| Subject::of(&it.fact)));
         let cluster = changed.and_then(|it| it.fact.cluster_name());
-        cluster.map(|name| snapshot::keys_of(&snapshots, &change.key.namespace, name)).unwrap_or_default()
+        cluster.map_or_default(|name| snapshot::keys_of(&snapshots, &change.key.namespace, name))
     })
 }

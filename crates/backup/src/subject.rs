@@ -84,7 +84,7 @@ impl Subject {
             untried_since: untried.map(|it| it.last_transition_time.0),
             namespace: control_plane.namespace().unwrap_or_default(),
             cluster: control_plane.cluster_name().unwrap_or_default().to_owned(),
-            created: control_plane.creation_timestamp().map(|time| time.0).unwrap_or_default(),
+            created: control_plane.creation_timestamp().map_or_default(|time| time.0),
             backup: control_plane.backup().cloned(),
             source: control_plane.backup_source(),
             restore: control_plane.snapshot_to_restore().map(str::to_owned),

@@ -117,7 +117,7 @@ pub(crate) fn multipart(ours: &[u8], users: &[u8], kind: Kind) -> SecretBytes {
 }
 
 fn part(content_type: &str, merge: Option<&str>, body: &[u8], encode: bool) -> Vec<u8> {
-    let merge = merge.map(|how| format!("Merge-Type: {how}\n")).unwrap_or_default();
+    let merge = merge.map_or_default(|how| format!("Merge-Type: {how}\n"));
     let (encoding, body) = if encode {
         ("base64", STANDARD.encode(body).as_bytes().chunks(76).collect::<Vec<_>>().join(&b'\n'))
     } else {

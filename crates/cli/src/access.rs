@@ -96,7 +96,7 @@ pub fn at(kubeconfig: &Kubeconfig, address: &str) -> Result<Kubeconfig> {
 /// A kubeconfig with which the API answers from here, without a port forward. The name of a Service is resolved only in
 /// pods, but its address also works on nodes.
 pub async fn direct(kubeconfig: &Kubeconfig, hosted: &Value) -> Option<Kubeconfig> {
-    let by_address = Some(hosted).filter(|_| kubeconfig.server.contains(".svc:")).and_then(|hosted| {
+    let by_address = kubeconfig.server.contains(".svc:").then_some(hosted).and_then(|hosted| {
         let host = text(hosted, "/status/endpoint/host").parse().ok()?;
         let port = hosted["status"]["endpoint"]["port"].as_u64()?.try_into().ok()?;
         at(kubeconfig, &std::net::SocketAddr::new(host, port).to_string()).ok()

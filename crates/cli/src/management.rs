@@ -60,7 +60,7 @@ impl Management {
             options.request_timeout.map_or(ANSWER, |it| if it.is_zero() { Duration::MAX } else { it });
         let server =
             config.cluster_url.authority().and_then(|it| it.as_str().rsplit('@').next()).unwrap_or_default();
-        let context = context.map(|name| format!(" (context {name})")).unwrap_or_default();
+        let context = context.map_or_default(|name| format!(" (context {name})"));
         let failure = format!("cannot talk to the server {server}{context}");
         let named = move |error: BoxError| BoxError::from(anyhow::Error::from_boxed(error).context(failure));
         let client = connection::builder(config)?

@@ -259,7 +259,7 @@ pub fn errors(
     } else {
         return None;
     };
-    Some(ValidationError::new(FIELD, wanted.map(|it| it.to_string()).unwrap_or_default(), remedy))
+    Some(ValidationError::new(FIELD, wanted.map_or_default(|it| it.to_string()), remedy))
 }
 
 /// Why a Snapshot with the keys `sealed` cannot be restored.

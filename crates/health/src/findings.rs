@@ -144,7 +144,7 @@ impl Findings {
     pub(crate) fn problem(&self, component: Component, failure: Failure, replicas: &str) -> String {
         let how = if failure == Failure::Down { "does not start" } else { "keeps exiting" };
         let place = if replicas.is_empty() { String::new() } else { format!(" on {replicas}") };
-        let error = self.errors.get(&component).map(|error| format!(": {error}")).unwrap_or_default();
+        let error = self.errors.get(&component).map_or_default(|error| format!(": {error}"));
         format!("{} {how}{place}{error}", component.binary())
     }
 }

@@ -145,9 +145,7 @@ pub async fn run_with_etcd_image(
             &controller.health_checks,
             move |change| {
                 let check = change.entry().filter(|_| change.differs(|it| it.fact.clone()));
-                check
-                    .map(|it| of_cluster(&for_checks, &change.key.namespace, &it.fact.cluster))
-                    .unwrap_or_default()
+                check.map_or_default(|it| of_cluster(&for_checks, &change.key.namespace, &it.fact.cluster))
             },
             move || all.all().iter().map(|entry| entry.key()).collect(),
         )

@@ -35,11 +35,11 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
     }
     let about = |name: &str, detail: &dyn Fn(&OwnMachine) -> Option<String>| {
         let detail = observed.machine(name).and_then(detail).filter(|text| !text.is_empty());
-        detail.map(|text| format!(": {text}")).unwrap_or_default()
+        detail.map_or_default(|text| format!(": {text}"))
     };
     let command = |name: &str| {
         let address = observed.machine(name).and_then(OwnMachine::peer_address);
-        leave_command(&address.map(|address| address.to_string()).unwrap_or_default())
+        leave_command(&address.map_or_default(|address| address.to_string()))
     };
     let advice = |name: &str| {
         format!(
@@ -49,8 +49,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         )
     };
     let plan = observed.controllers().and_then(|shown| shown.plan.as_ref());
-    let progress =
-        || plan.map(|plan| format!(": {}", in_place::progress(observed, plan))).unwrap_or_default();
+    let progress = || plan.map_or_default(|plan| format!(": {}", in_place::progress(observed, plan)));
     match cause {
         Cause::Workers => (
             reasons::WAITING_FOR_WORKERS_DELETION,
@@ -375,7 +374,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
 /// How a Machine differs from the spec.
 fn differences(observed: &Observed, name: &str) -> String {
     let mut all = observed.machines.iter().zip(up_to_date::compare(observed));
-    all.find(|(it, _)| it.name() == name).map(|(_, found)| found.differences().join("; ")).unwrap_or_default()
+    all.find(|(it, _)| it.name() == name).map_or_default(|(_, found)| found.differences().join("; "))
 }
 
 fn without_host(observed: &Observed, name: &str) -> Option<String> {
@@ -384,7 +383,7 @@ fn without_host(observed: &Observed, name: &str) -> Option<String> {
     Some(format!(
         "the infrastructure provider has failed to create a host for Machine {name}{}: {why}; if the \
          machine template is wrong, refer to a corrected one in spec.machineTemplate{}",
-        domain.map(|domain| format!(" in failure domain {domain}")).unwrap_or_default(),
+        domain.map_or_default(|domain| format!(" in failure domain {domain}")),
         // Only a first controller never moves by itself.
         if domain.is_some() && !observed.is_founded() {
             "; to try another domain, delete the Machine"
@@ -407,7 +406,7 @@ fn corrected_too_late(observed: &Observed, name: &str) -> Option<String> {
              ({changes}); delete the Machine if it cannot start with them, which discards any data on it"
         ))
     })?;
-    let state = start(observed, machine).map(|it| format!("; it has not joined: {it}")).unwrap_or_default();
+    let state = start(observed, machine).map_or_default(|it| format!("; it has not joined: {it}"));
     Some(why + &state)
 }
 

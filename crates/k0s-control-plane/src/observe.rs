@@ -128,7 +128,7 @@ async fn read_keys(
         &secrets,
         reconcile.now,
     );
-    observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
+    observed.tunnel.keys = for_users.map_or_default(|it| keys::check(&it, &secrets, reconcile.now));
     observed.secrets = secrets;
     Ok(())
 }

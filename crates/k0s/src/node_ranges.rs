@@ -145,7 +145,7 @@ mod tests {
         let version = version.parse().unwrap();
         config.fit_node_ranges(&version, arguments);
         let problem = config.node_range_problem(&version, arguments, true);
-        (config, problem.map(|it| it.to_string()).unwrap_or_default())
+        (config, problem.map_or_default(|it| it.to_string()))
     }
 
     #[test]

@@ -51,7 +51,7 @@ pub fn in_notation(running: &str, wanted: &str) -> String {
         return wanted.to_owned();
     }
     let [major, minor, patch] = is.numbers();
-    let prerelease = is.prerelease().map(|text| format!("-{text}")).unwrap_or_default();
+    let prerelease = is.prerelease().map_or_default(|text| format!("-{text}"));
     let suffix = Notation::of(wanted).suffix(is.completed().build().unwrap_or_default());
     format!("v{major}.{minor}.{patch}{prerelease}{suffix}")
 }

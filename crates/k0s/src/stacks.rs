@@ -97,7 +97,7 @@ impl Stacks<'_> {
         let has_processes = runs("kube-scheduler") || runs("kube-controller-manager");
         let end = if runs("coredns") { Some(AFTER_DNS) } else { has_processes.then_some(AFTER_A_MINUTE) };
         let end = end.filter(|_| runs("helm") && !has(Feature::ChartsWithoutFiles));
-        let helm = end.map(|end| format!("has_charts() {{ {end}; }}\n{HOLD_HELM}")).unwrap_or_default();
+        let helm = end.map_or_default(|end| format!("has_charts() {{ {end}; }}\n{HOLD_HELM}"));
         let calico = if runs("network-provider") && !uses("calico") { UNLESS_CALICO } else { "" };
         format!(
             "manifests={data_dir}/manifests k0s={binary} stacks='{}'\n{HOLD}{helm}{calico}",

@@ -10,8 +10,8 @@ fn version() -> impl Strategy<Value = Version> {
     let build = prop::option::of(0_u32..100);
     ((0_u32..3, 0_u32..50, 0_u32..200), prerelease, build).prop_map(
         |((major, minor, patch), prerelease, build)| {
-            let prerelease = prerelease.map(|text| format!("-{text}")).unwrap_or_default();
-            let build = build.map(|build| format!("+k0s.{build}")).unwrap_or_default();
+            let prerelease = prerelease.map_or_default(|text| format!("-{text}"));
+            let build = build.map_or_default(|build| format!("+k0s.{build}"));
             format!("v{major}.{minor}.{patch}{prerelease}{build}").parse().unwrap()
         },
     )

@@ -84,8 +84,8 @@ impl<F> Entry<F> {
             generation: meta.generation,
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
             deleted: meta.deletion_timestamp.as_ref().map(|time| time.0),
-            labels: meta.labels.as_ref().map(Pairs::from).unwrap_or_default(),
-            annotations: meta.annotations.as_ref().map(Pairs::from).unwrap_or_default(),
+            labels: meta.labels.as_ref().map_or_default(Pairs::from),
+            annotations: meta.annotations.as_ref().map_or_default(Pairs::from),
             owners: meta.owner_references.as_deref().unwrap_or_default().into(),
         };
         Self { meta, share: None, owned, fact }

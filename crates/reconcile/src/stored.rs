@@ -321,7 +321,10 @@ mod tests {
         let (large, allowed) = (vec![[0]; VALUES], vec![0; VALUES - 10]);
         let spec = json!({"before": allowed, "config": {"list": large}, "later": allowed});
         let stored = read(&json!({"metadata": {"name": "t"}, "spec": spec}).to_string());
-        assert!(stored.object().data["spec"] == json!({"before": allowed, "config": null, "later": allowed}));
+        assert_eq!(
+            stored.object().data["spec"],
+            json!({"before": allowed, "config": null, "later": allowed})
+        );
         assert_eq!(stored.whole().unwrap_err().to_string(), "spec.config has more than 50000 values");
     }
 

@@ -95,7 +95,7 @@ impl Snapshots {
 
     /// Where a Job runs, given the pod of a hosted database.
     pub fn placement(&self, database: Option<&PodSpec>) -> Placement {
-        database.map(Placement::like).unwrap_or_default().with_pull_secrets(self.context.job_pull_secrets())
+        database.map_or_default(Placement::like).with_pull_secrets(self.context.job_pull_secrets())
     }
 
     /// The same in a namespace of this cluster. A Job that outlives its database still needs a user that OpenShift admits

@@ -51,7 +51,7 @@ fn format_of(extension: Option<&Extension>) -> i32 {
 fn origin(name: &str, stored: &Stored) -> Origin {
     Origin {
         name: name.to_owned(),
-        taken_at: stored.taken_at.as_ref().map(|time| format!("{:.0}", time.0)).unwrap_or_default(),
+        taken_at: stored.taken_at.as_ref().map_or_default(|time| format!("{:.0}", time.0)),
         data_id: stored.data_id.clone(),
         etcd_prefix: stored.etcd_prefix.clone().unwrap_or_default(),
     }

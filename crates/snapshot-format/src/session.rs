@@ -107,7 +107,7 @@ impl NoSession {
             Some(format!("{:.200}", words.join(" ")))
         };
         let code = text("Code").unwrap_or_else(|| "without a session or an STS error".to_owned());
-        let message = text("Message").map(|it| format!(": {it}")).unwrap_or_default();
+        let message = text("Message").map_or_default(|it| format!(": {it}"));
         Self {
             may_pass: matches!(status, 408 | 429 | 500..)
                 || matches!(&*code, "IDPCommunicationError" | "Throttling" | "RequestLimitExceeded"),

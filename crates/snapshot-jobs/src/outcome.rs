@@ -62,7 +62,7 @@ pub struct JobFacts {
 impl JobFacts {
     /// The facts of this Job.
     pub fn of(job: &Job) -> Self {
-        let created = job.metadata.creation_timestamp.as_ref().map(|it| it.0).unwrap_or_default();
+        let created = job.metadata.creation_timestamp.as_ref().map_or_default(|it| it.0);
         let end = (job.status.iter().flat_map(|status| status.conditions.iter().flatten())).find(|it| {
             it.status == "True" && matches!(it.type_.as_str(), "Complete" | "Failed" | "FailureTarget")
         });
@@ -99,7 +99,7 @@ impl PodFacts {
     /// The facts of this pod.
     pub fn of(pod: &Pod) -> Self {
         let owner = pod.metadata.owner_references.iter().flatten().find(|owner| owner.kind == "Job");
-        let (job, job_uid) = owner.map(|it| (it.name.clone(), it.uid.clone())).unwrap_or_default();
+        let (job, job_uid) = owner.map_or_default(|it| (it.name.clone(), it.uid.clone()));
         let status = pod.status.as_ref();
         Self {
             started: status
@@ -215,7 +215,7 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
             format!("the pod of Job {name} cannot pull its image {why}"),
         ),
         (None, Some(pod)) if !pod.started => {
-            let why = pod.obstacle.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
+            let why = pod.obstacle.as_ref().map_or_default(|why| format!(" ({why})"));
             (
                 job.created,
                 TIME_TO_START,

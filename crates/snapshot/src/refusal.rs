@@ -12,7 +12,7 @@ fn word<'a>(body: &'a str, element: &str) -> Option<&'a str> {
 pub fn of_answer(request: &str, status: u16, body: &str) -> Failure {
     let code = word(body, "Code").unwrap_or("without an S3 error");
     let region = word(body, "Region").filter(|_| code.starts_with("Authorization"));
-    let region = region.map(|it| format!(", and expects the region {it}")).unwrap_or_default();
+    let region = region.map_or_default(|it| format!(", and expects the region {it}"));
     let is_untimely = ["has expired", "not valid yet", "not yet valid"].iter().any(|it| body.contains(it));
     let (cause, what) = match (status, code) {
         (_, "NoSuchBucket") => (Cause::BucketMissing, "the bucket does not exist"),

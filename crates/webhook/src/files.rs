@@ -18,7 +18,7 @@ pub async fn follow(directory: PathBuf, service: Service, served: Arc<Served>) {
     let mut reported = String::new();
     loop {
         let problem = read(&directory, &service).await.map(|found| served.set(&found)).err();
-        let problem = problem.map(|error| format!("{error:#}")).unwrap_or_default();
+        let problem = problem.map_or_default(|error| format!("{error:#}"));
         if problem != reported && !problem.is_empty() {
             let directory = directory.display();
             tracing::error!(%directory, error = problem, "cannot use the certificate in --webhook-cert-dir");

@@ -72,7 +72,7 @@ impl From<&Node> for NodeFact {
                 .flatten()
                 .map(|one| NodeAddress { type_: one.type_.clone(), address: one.address.clone() })
                 .collect(),
-            kubelet_version: info.map(|info| info.kubelet_version.clone()).unwrap_or_default(),
+            kubelet_version: info.map_or_default(|info| info.kubelet_version.clone()),
             ready: conditions.into_iter().flatten().any(|one| one.type_ == "Ready" && one.status == "True"),
             deleting: node.metadata.deletion_timestamp.is_some(),
         }

@@ -77,10 +77,8 @@ impl TokenSecret {
     fn read(secret: &Secret) -> Self {
         let data = secret.data.as_ref();
         let text = |key: &str| {
-            let bytes = data
-                .and_then(|data| data.get(key))
-                .map(|ByteString(bytes)| bytes.as_slice())
-                .unwrap_or_default();
+            let bytes =
+                data.and_then(|data| data.get(key)).map_or_default(|ByteString(bytes)| bytes.as_slice());
             String::from_utf8_lossy(bytes).into_owned()
         };
         let expiration = text("expiration");

@@ -39,7 +39,7 @@ fn node(name: &str) -> Node {
 }
 
 fn names(nodes: &Reach<workload::Nodes>) -> Vec<String> {
-    nodes.yes().map(|nodes| nodes.iter().map(|node| node.name.clone()).collect()).unwrap_or_default()
+    nodes.yes().map_or_default(|nodes| nodes.iter().map(|node| node.name.clone()).collect())
 }
 
 async fn woken(triggers: &mut mpsc::UnboundedReceiver<Key>) -> Result<Key> {

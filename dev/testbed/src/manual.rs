@@ -101,7 +101,7 @@ pub fn ensure_help_is_current(path: &str, title: &str, program: &str, subcommand
         // The help shows the values of environment variables.
         let help =
             crate::run::output(std::process::Command::new(program).env_clear().args(words).arg("--help"))?;
-        let heading = words.first().map(|word| format!("\n## `{word}`\n")).unwrap_or_default();
+        let heading = words.first().map_or_default(|word| format!("\n## `{word}`\n"));
         let lines: Vec<_> = help.lines().map(str::trim_end).collect();
         page.extend([&heading, "\n```text\n", &lines.join("\n"), "\n```\n"]);
     }

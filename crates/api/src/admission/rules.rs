@@ -217,7 +217,7 @@ impl cluster_api::WithoutRules for RemoteMachineTemplate {}
 impl Admitted for RemoteMachineTemplate {
     fn advice(&self) -> Vec<String> {
         let spec = serde_json::to_value(&self.spec.template.spec).and_then(serde_json::from_value);
-        let errors = spec.map(|spec: crate::RemoteMachineSpec| spec.errors()).unwrap_or_default();
+        let errors = spec.map_or_default(|spec: crate::RemoteMachineSpec| spec.errors());
         errors.iter().map(|error| format!("spec.template.{error}")).collect()
     }
 }

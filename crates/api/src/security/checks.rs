@@ -90,7 +90,7 @@ impl Secured<'_> {
     }
 
     pub(crate) fn errors(&self) -> Vec<ValidationError> {
-        let mut errors = self.audit.map(Audit::errors).unwrap_or_default();
+        let mut errors = self.audit.map_or_default(Audit::errors);
         errors.extend(
             self.generation
                 .filter(|it| *it < 1)
@@ -128,7 +128,7 @@ impl Secured<'_> {
 
     pub(crate) fn advice(&self) -> Vec<String> {
         let runs = if matches!(self.servers, Servers::Pods(_)) { Runs::InPod } else { Runs::OnMachine };
-        self.audit.map(|audit| audit.advice(runs)).unwrap_or_default()
+        self.audit.map_or_default(|audit| audit.advice(runs))
     }
 
     /// `former` is `None` for a new object.
@@ -173,11 +173,7 @@ impl Secured<'_> {
             }
             _ => return None,
         };
-        Some(ValidationError::new(
-            GENERATION,
-            self.generation.map(|it| it.to_string()).unwrap_or_default(),
-            remedy,
-        ))
+        Some(ValidationError::new(GENERATION, self.generation.map_or_default(|it| it.to_string()), remedy))
     }
 }
 

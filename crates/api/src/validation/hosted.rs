@@ -25,7 +25,7 @@ const K0S_JOIN_PORT: i64 = 9443;
 
 /// The errors of an object with this spec.
 pub(super) fn errors(spec: &HostedControlPlaneSpec, metadata: &ObjectMeta) -> Vec<ValidationError> {
-    let annotations = metadata.annotations.as_ref().map(former_service_annotations).unwrap_or_default();
+    let annotations = metadata.annotations.as_ref().map_or_default(former_service_annotations);
     if annotations.is_empty() {
         return spec.errors();
     }

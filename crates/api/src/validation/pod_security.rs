@@ -25,7 +25,7 @@ pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
         return Vec::new();
     }
     let version = spec.wanted_version().and_then(|text| text.parse().ok());
-    let mut errors = version.map(|version| spec.restricted_version_errors(&version)).unwrap_or_default();
+    let mut errors = version.map_or_default(|version| spec.restricted_version_errors(&version));
     let mut refuse = |path: String, value: &str, remedy: &str| {
         let message = format!("is not possible with spec.podSecurity: Restricted; {remedy}");
         errors.push(ValidationError::new(path, value, message));

@@ -57,7 +57,7 @@ pub async fn run(
     let siblings = all.clone();
     let triggers = Triggers::new().signal(woken).owned(&records).by(&all, move |change| {
         let ended = change.entry().filter(|_| change.differs(|it| it.fact.is_pending()));
-        ended.map(|it| keys_of(&siblings, it.namespace(), &it.fact.spec.cluster_name)).unwrap_or_default()
+        ended.map_or_default(|it| keys_of(&siblings, it.namespace(), &it.fact.spec.cluster_name))
     });
     let triggers = backups.snapshots.trigger_owners::<Snapshot>(triggers);
     let concurrency = backups.options.concurrency;

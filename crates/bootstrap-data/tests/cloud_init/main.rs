@@ -92,7 +92,7 @@ const ENTRIES: [&[&str]; 5] = [
 
 /// A setup that is refused has no data, so the judge reports it.
 fn data(setup: &NodeSetup) -> String {
-    cloud_config(setup).map(|data| STANDARD.encode(data.expose())).unwrap_or_default()
+    cloud_config(setup).map_or_default(|data| STANDARD.encode(data.expose()))
 }
 
 fn case(place: &str, setup: &NodeSetup, text: &str, render: bool) -> Value {

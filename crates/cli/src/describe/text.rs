@@ -63,7 +63,7 @@ fn part(
 ) {
     let is_hosted = this.kind == "Cluster" && this.api_version.starts_with("k0smotron.io/");
     let kind = if is_hosted { "Cluster.k0smotron.io" } else { &this.kind };
-    let same = this.same_as.as_ref().map(|other| format!("; same cause as {other}")).unwrap_or_default();
+    let same = this.same_as.as_ref().map_or_default(|other| format!("; same cause as {other}"));
     lines.push((format!("{first}{kind} {}", this.name), Some(format!("{}{same}", this.state))));
     let indent = format!("{further}{}", if this.parts.is_empty() { "  " } else { "│ " });
     later.is_due &= !this.findings.iter().any(|it| it.is_main);

@@ -85,7 +85,7 @@ impl<'a> Images<'a> {
             (images.is_oci, images.has_nameless) = (false, false);
             images.add_docker()?;
         }
-        let tag = tag.map(|it| format!(", only the tag {it:?}")).unwrap_or_default();
+        let tag = tag.map_or_default(|it| format!(", only the tag {it:?}"));
         ensure!(
             !images.by_name.is_empty() || !images.has_nameless,
             "an image has no name{tag}, so {NAME_IT}"

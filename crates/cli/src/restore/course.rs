@@ -69,7 +69,7 @@ impl Course {
         {
             let failure = Some(condition(control_plane, "Reconciled"))
                 .filter(|it| it["status"] == "False" && it["reason"] != reconciled::DATA_MISSING.name);
-            return Next::Wait(failure.map(step).unwrap_or_default());
+            return Next::Wait(failure.map_or_default(step));
         }
         let (reason, message) = (text(shown, "/reason"), text(shown, "/message"));
         let offered = super::asked::confirmation(control_plane);

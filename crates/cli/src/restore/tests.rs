@@ -9,7 +9,7 @@ use super::{asked, choose, request, warnings};
 /// `status reason [offered value [annotation]]`
 fn state(text: &str) -> Value {
     let words: Vec<_> = text.split(' ').collect();
-    let message = words.get(2).map(|it| format!("set {REINITIALIZE}={it}")).unwrap_or_default();
+    let message = words.get(2).map_or_default(|it| format!("set {REINITIALIZE}={it}"));
     json!({
         "metadata": {"generation": 2, "annotations": {REINITIALIZE: words.get(3)}}, "spec": {"restore": {"snapshot": "s"}},
         "status": {"conditions": [

@@ -97,7 +97,7 @@ fn files(collected: &Collected) -> Result<BTreeMap<String, String>> {
 }
 
 fn write(path: &Path, files: &BTreeMap<String, String>, now: jiff::Timestamp) -> Result<()> {
-    let folder = path.parent().filter(|it| *it != "").unwrap_or(Path::new("."));
+    let folder = path.parent().filter(|it| !it.is_empty()).unwrap_or(Path::new("."));
     pack(tempfile::NamedTempFile::new_in(folder)?, files, now)?.persist_noclobber(path)?;
     Ok(())
 }

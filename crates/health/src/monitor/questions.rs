@@ -38,12 +38,7 @@ pub(super) fn text(value: &Value) -> &str {
 /// What an API server finds when it probes the components on its own host. The kind is deprecated, so it may not be served.
 pub(super) async fn components(client: &Client) -> Option<Answer> {
     let body = get_text(client, "/api/v1/componentstatuses").await?;
-    Some(
-        body.ok()
-            .and_then(|text| serde_json::from_str(&text).ok())
-            .map(|list| answer_in(&list))
-            .unwrap_or_default(),
-    )
+    Some(body.ok().and_then(|text| serde_json::from_str(&text).ok()).map_or_default(|list| answer_in(&list)))
 }
 
 fn answer_in(statuses: &Value) -> Answer {

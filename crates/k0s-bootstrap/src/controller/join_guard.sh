@@ -65,7 +65,7 @@ while [ ! -e "$state.over" ] && sleep 5 && [ "$(cat "$state.watcher")" = $$ ] &&
   else
     # Six exits count as a failure, and so does a later start that hangs, but only while the cluster itself works. Each start
     # begins a new count, so one that follows more timeouts gets less time.
-    before=$seen seen=$(exits) timeouts=$(log | grep -ac 'health-check timed out')
+    before=$seen seen=$(exits) timeouts=$(log | grep -ac 'health.check timed out')
     if [ "$seen" -gt "$before" ]; then strikes=$((strikes + 3))
     elif [ "$timeouts" -ge 2 ]; then strikes=$((strikes + timeouts))
     else continue; fi

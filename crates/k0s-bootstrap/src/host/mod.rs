@@ -148,8 +148,7 @@ fn of_secret<S: Spec>(configs: Cache<S::Kind>) -> impl Fn(&Change<SecretFact>) -
             suffix == "kubeconfig" || k0s::names::KEY_PAIRS.iter().any(|pair| pair.0 == suffix)
         };
         let cluster = name.rsplit_once('-').filter(|(_, suffix)| needed(suffix));
-        let mut keys =
-            cluster.map(|(cluster, _)| without_data::<S>(&configs, namespace, cluster)).unwrap_or_default();
+        let mut keys = cluster.map_or_default(|(cluster, _)| without_data::<S>(&configs, namespace, cluster));
         keys.extend(configs.get(&change.key).map(|entry| entry.key()));
         keys
     }

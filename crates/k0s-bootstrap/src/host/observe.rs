@@ -262,7 +262,7 @@ impl DataFacts {
 impl<S: Default> HostFacts<S> {
     /// The Cluster. Its name is empty if there is none.
     pub fn cluster_key(&self) -> Key {
-        let name = self.cluster.as_ref().map(|cluster| cluster.name.as_str()).unwrap_or_default();
+        let name = self.cluster.as_ref().map_or_default(|cluster| cluster.name.as_str());
         Key::new(&*self.config.namespace, name)
     }
 

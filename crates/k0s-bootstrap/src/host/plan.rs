@@ -83,7 +83,7 @@ fn why_no_token<S: Spec>(facts: &HostFacts<S>) -> &'static str {
 pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> {
     // Objects that come from a template have had their warning at admission where nobody reads it.
     let ignored = facts.config.spec.common().ignored_field("spec");
-    let ignored = ignored.map(|field| format!("; {field}")).unwrap_or_default();
+    let ignored = ignored.map_or_default(|field| format!("; {field}"));
     let message = format!("the bootstrap data is in Secret {}{ignored}", facts.config.name);
     let unexpanded =
         facts.config.spec.common().unexpanded("spec").into_iter().filter(|_| !facts.shell_expansion);
@@ -91,7 +91,7 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
     let drop_ins = facts.config.spec.common().drop_in_advice("spec");
     let drop_ins = drop_ins.map(|advice| Event::warning(events::OLD_DROP_IN, advice));
     let parts = facts.owner.as_ref().and_then(|owner| Parts::of(facts, owner).ok());
-    let labels = parts.map(|it| HostSpec::label_advice("spec", S::ROLE, &it.words)).unwrap_or_default();
+    let labels = parts.map_or_default(|it| HostSpec::label_advice("spec", S::ROLE, &it.words));
     let labels = labels.into_iter().take(MOST_WARNINGS).map(|why| Event::warning(events::LABEL_REFUSED, why));
     let user_data = facts.user_data_flaw.as_ref().map(|flaw| {
         let why = format!("{CUSTOM}: {flaw}, so the host cannot apply this cloud-config; correct it, and replace the Machine");

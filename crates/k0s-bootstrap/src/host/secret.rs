@@ -135,7 +135,7 @@ fn data_secret<S: Spec>(
 ) -> anyhow::Result<DynamicObject> {
     let config = &facts.config;
     let mut labels = labels(facts);
-    let mut annotations = record.map(TokenRecord::annotations).unwrap_or_default();
+    let mut annotations = record.map_or_default(TokenRecord::annotations);
     if let Some(metadata) = config.spec.common().secret_metadata {
         labels.extend(metadata.labels.clone());
         annotations.extend(metadata.annotations.clone());

@@ -40,7 +40,7 @@ impl TokenRecord {
     pub fn from_annotations(annotations: Option<&BTreeMap<String, String>>) -> Option<Self> {
         let annotations = annotations?;
         let id = annotations.get(ID_ANNOTATION)?.clone();
-        let expires = annotations.get(EXPIRES_ANNOTATION).map(String::as_str).unwrap_or_default();
+        let expires = annotations.get(EXPIRES_ANNOTATION).map_or_default(String::as_str);
         let expires = (expires != REMOVED).then(|| expires.parse().unwrap_or(Timestamp::UNIX_EPOCH));
         Some(Self { id, expires })
     }
@@ -68,10 +68,10 @@ const ALPHABET: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
 /// need not be secret.
 pub fn derived_id(uid: &str, attempt: u32) -> String {
     let digest = Sha256::digest(format!("k0smotron join token\n{uid}\n{attempt}"));
-    let letter = |pair: &[u8]| {
+    let letter = |pair: &[u8; 2]| {
         char::from(ALPHABET[usize::from(u16::from_be_bytes([pair[0], pair[1]])) % ALPHABET.len()])
     };
-    digest.chunks_exact(2).take(6).map(letter).collect()
+    digest.as_chunks::<2>().0.iter().take(6).map(letter).collect()
 }
 
 /// The description of the token in the workload cluster. It tells people, and this controller, whose token it is.

@@ -102,7 +102,7 @@ impl MachineFacts {
             deleting: machine.is_deleting(),
             paused: cluster_api::is_paused(cluster, meta),
             provider_id: spec.provider_id.clone().filter(|id| !id.is_empty() && !awaits_adoption),
-            addresses: status.map(addresses).unwrap_or_default(),
+            addresses: status.map_or_default(addresses),
             node: machine.node_name().map(str::to_owned),
             node_deleted: condition("NodeHealthy").is_some_and(|it| it.reason == "NodeDeleted"),
             node_silent: condition("NodeReady").is_some_and(|it| it.reason == "NodeReadyUnknown"),

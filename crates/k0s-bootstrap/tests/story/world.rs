@@ -240,7 +240,7 @@ pub fn secret(namespace: &str, name: &str, key: &str, text: &str) -> Value {
 
 pub fn text(secret: &Secret, key: &str) -> String {
     let data = secret.data.as_ref().and_then(|data| data.get(key));
-    data.map(|bytes| String::from_utf8_lossy(&bytes.0).into_owned()).unwrap_or_default()
+    data.map_or_default(|bytes| String::from_utf8_lossy(&bytes.0).into_owned())
 }
 
 pub fn expiration(secret: &Secret) -> Timestamp {

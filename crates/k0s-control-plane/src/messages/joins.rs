@@ -58,5 +58,5 @@ pub fn stray(peer: &PeerFact) -> String {
 
 fn error(observed: &Observed, name: &str) -> String {
     let error = observed.joins.tokens.get(name).and_then(|token| token.error.as_ref());
-    error.map(|error| format!(" ({error})")).unwrap_or_default()
+    error.map_or_default(|error| format!(" ({error})"))
 }

@@ -28,7 +28,7 @@ pub fn last_resort(observed: &Observed) -> String {
     } else {
         ""
     };
-    super::restoring::advice(observed).map(|advice| format!("{first}; {advice}")).unwrap_or_default()
+    super::restoring::advice(observed).map_or_default(|advice| format!("{first}; {advice}"))
 }
 
 /// The steps discard what only the other members have, so they begin with a check that the manager cannot make.

@@ -112,7 +112,7 @@ fn under_way(observed: &Observed, run: &Run, step: &Step, offered: &mut Option<S
             let message = format!(
                 "the first controller is restoring Snapshot {name}, as the condition Reconciled shows{}{}",
                 cautions(observed),
-                next.map(|how| format!("; to start over, {how}")).unwrap_or_default()
+                next.map_or_default(|how| format!("; to start over, {how}"))
             );
             (reasons::STARTING, message)
         }

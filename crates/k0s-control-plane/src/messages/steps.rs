@@ -16,7 +16,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
     use membership::Step as Members;
     let progress = || {
         let plan = facts.own_plan().filter(|plan| plan.is_running());
-        plan.map(|plan| format!("; {}", in_place::progress(observed, plan))).unwrap_or_default()
+        plan.map_or_default(|plan| format!("; {}", in_place::progress(observed, plan)))
     };
     let message = match step {
         Step::Wait(reason, message) => return (*reason, message.clone()),
@@ -97,7 +97,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
                 });
                 format!(
                     "deleting Machine {name}, because {}",
-                    why.map(|why| of_trouble(observed, name, why)).unwrap_or_default()
+                    why.map_or_default(|why| of_trouble(observed, name, why))
                 )
             }
             Members::EndRemediation => "no replacement is needed any more".to_owned(),
@@ -151,10 +151,7 @@ pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
             let check =
                 observed.machine(name).and_then(|it| find(it.object.conditions(), HEALTH_CHECK_SUCCEEDED));
             let says = check.map(|it| if it.message.is_empty() { &it.reason } else { &it.message });
-            format!(
-                "it has failed its health check ({})",
-                says.map(|it| it.replace('\n', " ")).unwrap_or_default()
-            )
+            format!("it has failed its health check ({})", says.map_or_default(|it| it.replace('\n', " ")))
         }
     }
 }

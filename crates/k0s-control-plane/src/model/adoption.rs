@@ -126,7 +126,7 @@ impl UsersSecret {
     pub fn of(suffix: &str, secret: Secret) -> Self {
         let data = secret.data.unwrap_or_default();
         let [public, private] = [SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY]
-            .map(|key| data.get(key).map(|it| &*it.0).unwrap_or_default());
+            .map(|key| data.get(key).map_or_default(|it| &*it.0));
         let checked = if suffix == Purpose::Sa.suffix() {
             pki::check_service_account(public, private)
         } else {

@@ -72,7 +72,7 @@ pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
     let problem = problem(&object);
     let spec = reconcile::typed::<K0sControllerConfig>(object)?.spec.config;
     let k0s = spec.cluster_config().ok();
-    let storage = k0s.as_ref().map(|config| Storage::of(config, &spec.words())).unwrap_or_default();
+    let storage = k0s.as_ref().map_or_default(|config| Storage::of(config, &spec.words()));
     Ok(Config {
         k0s,
         storage,

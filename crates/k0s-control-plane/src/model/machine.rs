@@ -50,7 +50,7 @@ impl OwnMachine {
     }
 
     pub fn created(&self) -> Timestamp {
-        self.object.creation_timestamp().map(|time| time.0).unwrap_or_default()
+        self.object.creation_timestamp().map_or_default(|time| time.0)
     }
 
     /// Whether [`Self::parts`] is complete.

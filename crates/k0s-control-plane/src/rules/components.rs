@@ -62,7 +62,7 @@ fn replica(observed: &Observed, machine: &OwnMachine, config: &ClusterConfig) ->
     let usable = observed.direct_addresses(machine);
     Replica {
         name: machine.name().to_owned(),
-        id: observed.running_version(machine).map(|version| version.to_string()).unwrap_or_default(),
+        id: observed.running_version(machine).map_or_default(|version| version.to_string()),
         ways: usable.map(|address| Way::Controller(SocketAddr::new(address, port))).collect(),
     }
 }

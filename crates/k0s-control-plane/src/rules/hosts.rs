@@ -47,7 +47,7 @@ fn doubted_at(machine: &OwnMachine) -> Option<Timestamp> {
 /// So the Machine gets the records of one that was released while it could join.
 pub fn doubt(observed: &Observed, facts: &Facts) -> Option<Step> {
     let machine = refused(observed).find(|it| doubted_at(it).is_some_and(|at| at <= observed.now))?;
-    let name = Some(machine.name().to_owned()).filter(|_| facts.initialized && facts.storage.is_etcd())?;
+    let name = (facts.initialized && facts.storage.is_etcd()).then(|| machine.name().to_owned())?;
     Some(if facts.dangling.contains(&name) { Step::RecordJoining(name) } else { Step::RecordDangling(name) })
 }
 

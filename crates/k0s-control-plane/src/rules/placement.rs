@@ -37,7 +37,7 @@ impl Failed {
 }
 
 fn domains(observed: &Observed) -> Vec<String> {
-    observed.cluster.as_ref().map(Cluster::control_plane_failure_domains).unwrap_or_default()
+    observed.cluster.as_ref().map_or_default(Cluster::control_plane_failure_domains)
 }
 
 /// Of those that have not failed, the one with the fewest Machines that will stay.

@@ -251,7 +251,10 @@ impl Report<'_> {
         if let Some(advice) = late {
             return moved(advice);
         }
-        let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine)).map(|names| {
+        let stays = |machine: &OwnMachine| {
+            up_to_date::rollout_times(observed, machine).iter().all(|(at, _)| *at > observed.now)
+        };
+        let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine) && stays(machine)).map(|names| {
             format!(
                 "spec.k0sConfigSpec.k0s has changed in a part that k0s reads only from its file, such as api or \
                  storage; to apply that to {names}, set spec.rollout.after or spec.rollout.includeNodeLocalConfig"

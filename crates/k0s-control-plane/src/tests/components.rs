@@ -21,7 +21,7 @@ fn write_status(observed: &mut Observed) -> reconcile::Plan<api::K0sControlPlane
     plan(observed)
 }
 
-fn push(observed: &mut Observed) {
+pub fn push(observed: &mut Observed) {
     observed.push.applied = Some(k0s::digest(&components::in_force(observed).unwrap()));
 }
 

@@ -303,7 +303,7 @@ fn i42_a_rollout_takes_no_other_domain() {
             Some(&*format!("{joined}a"))
         );
         assert_eq!(cloud.remove_released().domains(), format!("{joined}a"));
-        assert!(cloud.0.machines.last().unwrap().created() == cloud.0.now);
+        assert_eq!(cloud.0.machines.last().unwrap().created(), cloud.0.now);
     }
     let mut paused = Cloud::repairing(3, "bc");
     edit(&mut paused.0, json!({"updateStrategy": "RecreateDeleteFirst"}));

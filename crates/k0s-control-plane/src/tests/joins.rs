@@ -39,7 +39,7 @@ fn joining(change: impl FnOnce(&mut TokenSecret)) -> Observed {
 
 fn failed(is_withdrawn: bool) -> Observed {
     joining(|token| {
-        (token.usages, token.join_error, token.is_withdrawn) = (Vec::new(), Some(ERROR.into()), is_withdrawn)
+        (token.usages, token.join_error, token.is_withdrawn) = (Vec::new(), Some(ERROR.into()), is_withdrawn);
     })
 }
 

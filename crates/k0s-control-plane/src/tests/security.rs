@@ -344,6 +344,19 @@ fn has_drifted(observed: &Observed) -> bool {
 }
 
 #[test]
+fn a_rollout_that_is_due_is_not_advised_again() {
+    let reason = |spec| {
+        let mut observed = changed(with_controllers(3), spec);
+        super::components::push(&mut observed);
+        plan(&observed).conditions.into_iter().find(|it| it.type_ == "K0sConfigSynced").unwrap().reason
+    };
+    let mut spec = k0s_spec(&json!({"api": {"extraArgs": {"v": "2"}}}));
+    assert_eq!(reason(spec.clone()), "NodeLocalDrift");
+    spec["rollout"] = json!({"after": with_controllers(3).now});
+    assert_eq!(reason(spec), "Synced");
+}
+
+#[test]
 fn flags_that_bring_their_own_rollout_are_no_drift() {
     let (off, on) = (json!({"audit": {"enabled": false}}), audit("None"));
     for (before, after) in [(&off, &generation(1)), (&off, &on), (&on, &off)] {

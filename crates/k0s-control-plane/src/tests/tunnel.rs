@@ -29,7 +29,7 @@ fn service(object: &DynamicObject) -> Arc<Entry<ServiceFact>> {
 fn settle(observed: &mut Observed) {
     for _ in 0..5 {
         for effect in tunnel::effects(observed) {
-            let meta = observed.tunnel.public.as_ref().map(|it| it.meta()).unwrap_or_default();
+            let meta = observed.tunnel.public.as_ref().map_or_default(|it| it.meta());
             let facts = &mut observed.tunnel;
             match effect {
                 Effect::Apply(it) if it.data["spec"]["replicas"] == 1 => {

@@ -104,7 +104,7 @@ pub fn condition(object: &Value, type_: &str) -> String {
     let mut all = object["status"]["conditions"].as_array().into_iter().flatten();
     let text =
         |one: &Value| ["reason", "message"].map(|key| one[key].as_str().unwrap_or_default()).join(": ");
-    all.find(|one| one["type"] == type_).map(text).unwrap_or_default()
+    all.find(|one| one["type"] == type_).map_or_default(text)
 }
 
 pub fn as_owner(object: &Value) -> Value {

@@ -8,11 +8,13 @@
 pub mod act;
 mod clients;
 pub mod decide;
-mod model;
+#[doc(hidden)] // for the benchmark of decisions
+pub mod model;
 pub mod objects;
 pub mod observe;
 pub mod plan;
-mod rules;
+#[doc(hidden)] // for the same
+pub mod rules;
 pub mod situation;
 pub mod status;
 #[cfg(test)]

@@ -260,7 +260,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         errors: reconcile.errors.clone(),
         take_over_obstacle: hosted.management.context.take_over_obstacle(),
         status: object.status.clone().unwrap_or_default(),
-        requests: deleted.map(|_| requests_for(hosted, &origin.uid)).unwrap_or_default(),
+        requests: deleted.map_or_default(|_| requests_for(hosted, &origin.uid)),
         pushed,
         push_failed,
         rewrite: hosted.management.rewrites.observe(&reconcile.key),

@@ -44,5 +44,5 @@ pub fn detail(observed: &Observed) -> String {
     let theirs = observed.hosted.as_ref().and_then(|it| find(&it.status.conditions, deleting::TYPE));
     let reasons = [deleting::TAKING_SNAPSHOT, deleting::SNAPSHOT_FAILED];
     let waiting = theirs.filter(|it| reasons.iter().any(|reason| it.reason == *reason));
-    waiting.map(|it| format!(": {}", it.message)).unwrap_or_default()
+    waiting.map_or_default(|it| format!(": {}", it.message))
 }

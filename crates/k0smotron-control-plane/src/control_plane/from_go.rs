@@ -61,7 +61,7 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     if reported.is_some_and(|it| it.reason == reconciled::NOT_TAKEN_OVER)
         || (hosted.go.is_some() && hosted.status.template.is_none())
     {
-        return Some(reported.map(|it| it.message.clone()).unwrap_or_default());
+        return Some(reported.map_or_default(|it| it.message.clone()));
     }
     // Later differences are changes by a user, but these might restart pods unasked.
     let fields = is_first_look(observed).then(|| differences(observed))?;

@@ -58,7 +58,7 @@ pub fn conditions(observed: &Observed) -> impl Iterator<Item = Condition> {
         let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours)?;
         let theirs = find(&hosted.status.conditions, type_)?;
         // Users wait for the others, and must not act on the answer to a former spec.
-        let current = Some(theirs).filter(|_| !hosted.is_behind || type_ == backup_ready::TYPE);
+        let current = (!hosted.is_behind || type_ == backup_ready::TYPE).then_some(theirs);
         let mut condition = copied(type_, current, api::reasons::control_plane::restoring::UNKNOWN);
         if condition.reason == restoring::RESTORED && !observed.node_gone.is_empty() {
             let machines = some_of(&observed.node_gone);

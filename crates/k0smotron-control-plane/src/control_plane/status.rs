@@ -86,7 +86,7 @@ pub fn status(observed: &Observed, step: &Step) -> K0smotronControlPlaneStatus {
         observed.status.initialization.as_ref().and_then(|done| done.control_plane_initialized) == Some(true);
     let mut versions = versions(observed, hosted);
     // Without pods the version stays, because Cluster API takes a control plane without one for a new one.
-    let version = versions.first().map(|first| first.version.clone()).unwrap_or_default();
+    let version = versions.first().map_or_default(|first| first.version.clone());
     versions.retain(|count| count.replicas > 0);
     K0smotronControlPlaneStatus {
         observed_generation: observed.generation,
@@ -137,7 +137,7 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         ];
     }
     let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours);
-    let hosted = hosted.map(|hosted| hosted.status.conditions.as_slice()).unwrap_or_default();
+    let hosted = hosted.map_or_default(|hosted| hosted.status.conditions.as_slice());
     let certificates = find(hosted, cluster::certificates_available::TYPE);
     let mut all = vec![
         available(observed, step, hosted),

@@ -132,8 +132,7 @@ fn of_secret(requests: Cache<JoinTokenRequest>) -> impl Fn(&Change<SecretFact>) 
         let Key { namespace, name } = &change.key;
         let cluster = name.strip_suffix("-kubeconfig").or_else(|| name.strip_suffix("-ca"));
         let cluster = cluster.map(|cluster| Key::new(&**namespace, cluster));
-        let mut keys =
-            cluster.map(|cluster| matching(&requests, &[&cluster.to_string()])).unwrap_or_default();
+        let mut keys = cluster.map_or_default(|cluster| matching(&requests, &[&cluster.to_string()]));
         keys.extend(requests.get(&change.key).map(|entry| entry.key()));
         keys
     }

@@ -44,11 +44,11 @@ pub fn is_revoked(requests: &Cache<JoinTokenRequest>, cluster: &Key, token: &Tok
 /// A new id: six characters of `[a-z0-9]`. Ids are public, so they need not be hard to guess.
 pub fn fresh_id(uid: &str, seed: u64) -> String {
     let digest = Sha256::digest(format!("{uid}\n{seed}"));
-    let letter = |pair: &[u8]| {
+    let letter = |pair: &[u8; 2]| {
         let number = u16::from_be_bytes([pair[0], pair[1]]) % 36;
         char::from_digit(u32::from(number), 36).unwrap_or('0')
     };
-    digest.chunks_exact(2).take(6).map(letter).collect()
+    digest.as_chunks::<2>().0.iter().take(6).map(letter).collect()
 }
 
 /// The label of all Secrets with the token of a request.

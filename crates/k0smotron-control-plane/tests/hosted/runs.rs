@@ -180,7 +180,7 @@ impl Run {
                 (writes, last_write) = (now, Instant::now());
             }
             if last_write.elapsed() > PATIENCE || start.elapsed() > PATIENCE_WITH_PROGRESS {
-                let logs = self.etcds.as_ref().map(Etcds::logs).unwrap_or_default();
+                let logs = self.etcds.as_ref().map_or_default(Etcds::logs);
                 let now = Vec::from_iter(snapshot(&self.world).await?).join("\n");
                 bail!("never: {what}; there is\n{now}\n{logs}");
             }

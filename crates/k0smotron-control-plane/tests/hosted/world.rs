@@ -329,7 +329,7 @@ async fn kubelet(pods: Api<Pod>, ready: Arc<AtomicBool>) {
             let running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
             if !running && ready.load(Ordering::SeqCst) {
                 number = number.wrapping_add(1).max(10);
-                let name = pod.spec.as_ref().map(|spec| spec.containers[0].name.clone()).unwrap_or_default();
+                let name = pod.spec.as_ref().map_or_default(|spec| spec.containers[0].name.clone());
                 let _ = report_pod(&pods, &pod.name_any(), &name, &format!("127.1.0.{number}"), true).await;
             }
         }

@@ -40,7 +40,7 @@ fn objections(object: &Value) -> Result<Vec<String>> {
     };
     let stored = RawValue::from_string(stored)?;
     let entry = api::admission::ENTRIES.into_iter().find(|entry| entry.kind == kind.kind);
-    let verdict = entry.map(|it| it.review(&stored, None, version)).unwrap_or_default();
+    let verdict = entry.map_or_default(|it| it.review(&stored, None, version));
     errors.extend(verdict.refusals);
     let held_back = verdict
         .warnings

@@ -45,7 +45,7 @@ impl Facts {
     fn parse(stat: &str, machine: &str, status: &str, limits: &str) -> Self {
         // The name of the command is in parentheses and may contain any character, also parentheses.
         let fields: Vec<&str> =
-            stat.rsplit_once(')').map(|(_, rest)| rest.split_whitespace().collect()).unwrap_or_default();
+            stat.rsplit_once(')').map_or_default(|(_, rest)| rest.split_whitespace().collect());
         let ticks = |index: usize| Some(fields.get(index)?.parse::<f64>().ok()? / TICKS_PER_SECOND);
         let word = |text: &str, key: &str, index: usize| {
             let rest = text.lines().find_map(|line| line.strip_prefix(key))?;

@@ -64,7 +64,7 @@ async fn annotate(world: &World, namespace: &str, value: &str) -> Result<()> {
 async fn failure(world: &World, namespace: &str) -> Result<String> {
     let all = world.toys(namespace).get("t").await?.status.unwrap_or_default().conditions;
     let found = all.into_iter().find(|it| it.status == "False" && it.reason == "ApplyFailed");
-    Ok(found.map(|it| format!("{}: {}", it.type_, it.message)).unwrap_or_default())
+    Ok(found.map_or_default(|it| format!("{}: {}", it.type_, it.message)))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -69,7 +69,7 @@ pub(super) async fn observe(
         }
     }
     let stored = reconcile.object.status.as_ref().filter(|_| domains.is_empty());
-    let mut patched_domains = stored.map(|it| it.failure_domains.clone()).unwrap_or_default();
+    let mut patched_domains = stored.map_or_default(|it| it.failure_domains.clone());
     if !patched_domains.is_empty() {
         let ours = crate::own_status::fields::<RemoteCluster>(&controller.client, &reconcile.key).await?;
         let key = |name: &str| format!("k:{}", serde_json::json!({ "name": name }));
@@ -83,7 +83,7 @@ pub(super) async fn observe(
     };
     let awaits_api = cluster.as_ref().and_then(|it| api::first_answer::awaited(&it.fact, reconcile.now));
     let endpoint = cluster.as_ref().and_then(|it| it.fact.endpoint().cloned());
-    let overlaps = cluster.as_ref().map(|it| overlaps(controller, it)).unwrap_or_default();
+    let overlaps = cluster.as_ref().map_or_default(|it| overlaps(controller, it));
     let cluster = cluster.map(|entry| ClusterFacts {
         control_plane_kind: entry.fact.spec.control_plane_ref.as_ref().map(|one| one.kind.clone()),
         has_endpoint: entry.fact.endpoint().is_some(),

@@ -106,7 +106,7 @@ async fn installation(
     let version = version.and_then(|text| text.trim().parse::<k0s::Version>().ok());
     let flags = k0s::flags(words).into_iter().filter(|it| it.value != Some("false"));
     let mut found = Installation {
-        version: version.map(|it| it.to_string()).unwrap_or_default(),
+        version: version.map_or_default(|it| it.to_string()),
         flags: flags.map(|it| it.name.to_owned()).collect(),
         ..Installation::default()
     };

@@ -235,7 +235,7 @@ impl Run<'_> {
 
     async fn tail(&self, step: u64) -> String {
         let script = self.script(&[("N", &step.to_string())], TAIL);
-        self.shell.run(&script, &[], SHORT).await.map(|output| output.out).unwrap_or_default()
+        self.shell.run(&script, &[], SHORT).await.map_or_default(|output| output.out)
     }
 
     async fn finish(&self) -> Result<(), Failure> {

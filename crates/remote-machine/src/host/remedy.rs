@@ -33,7 +33,7 @@ fn commands(found: &Inspection) -> String {
     }
     let mut commands = Vec::new();
     if !found.services.is_empty() {
-        let facts = found.command.as_deref().map(CleanUpFacts::of_service).unwrap_or_default();
+        let facts = found.command.as_deref().map_or_default(CleanUpFacts::of_service);
         let k0s = quote_posix(facts.k0s.as_deref().unwrap_or("k0s"));
         commands.push(format!("{k0s} stop"));
         let reset: Vec<String> = facts.reset_args.iter().map(|word| quote_posix(word)).collect();

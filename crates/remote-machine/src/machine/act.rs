@@ -139,7 +139,7 @@ async fn check(
     start(controller, reconcile, observed, Work::Check, |_| async move {
         let (mut failure, mut host) = (None, None);
         if let Some(access) = &access {
-            let secrets = payload.as_ref().map(Payload::secret_words).unwrap_or_default();
+            let secrets = payload.as_ref().map_or_default(Payload::secret_words);
             // Some close SSH after the bootstrap, so that would neither explain the Machine nor hold an update.
             let note = |error: &Failure| tracing::info!(%error, "cannot ask a host about k0s");
             let answer = service_failure(access, &owner, &dir, &secrets).await.inspect_err(note);

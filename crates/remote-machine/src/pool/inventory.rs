@@ -106,7 +106,7 @@ impl<'a> Inventory<'a> {
 
     pub(crate) fn state(&self, host: &PooledRemoteMachine) -> HostState {
         if is_reserved(host) {
-            return HostState::Reserved(reservation(host).map(|to| to.name.clone()).unwrap_or_default());
+            return HostState::Reserved(reservation(host).map_or_default(|to| to.name.clone()));
         }
         if is_dirty(host) {
             return HostState::NotClean;

@@ -35,8 +35,7 @@ pub struct Target {
 
 impl Target {
     pub(super) fn lost(&self) -> Failure {
-        let via =
-            self.via.as_ref().map(|jump| format!(" through jump host {}", jump.target)).unwrap_or_default();
+        let via = self.via.as_ref().map_or_default(|jump| format!(" through jump host {}", jump.target));
         Failure::new(Reason::ConnectFailed, format!("the SSH connection{via} was lost"))
     }
 }

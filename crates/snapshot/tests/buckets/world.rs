@@ -132,8 +132,7 @@ impl World {
         fs::write(self.path("task"), task.replace("\"/job/", &format!("\"{}/", self.dir.path().display())))?;
         fs::write(self.path("report"), "")?;
         self.empty("scratch")?;
-        let mount =
-            self.tiny.map(|it| format!("/bin/mount -t tmpfs -o size=1m tmpfs {it};")).unwrap_or_default();
+        let mount = self.tiny.map_or_default(|it| format!("/bin/mount -t tmpfs -o size=1m tmpfs {it};"));
         let mut command = Command::new("/usr/bin/unshare");
         command.args(["--mount", "/bin/sh", "-ec", &format!("{mount} exec \"$0\" task report")]);
         command

@@ -39,7 +39,7 @@ fn source<'a>(object: &Value, file: &'a File) -> Option<(Key, &'a str)> {
 pub(super) fn needed(seen: &Inventory) -> Vec<Key> {
     let mut all = Vec::new();
     for object in PLACES.iter().flat_map(|it| seen.all(it.0)) {
-        let files = written(&object).map(|it| it.1.files).unwrap_or_default();
+        let files = written(&object).map_or_default(|it| it.1.files);
         all.extend(files.iter().filter_map(|file| Some(source(&object, file)?.0)));
     }
     all

@@ -32,8 +32,7 @@ fn errors(template: &Value) -> Vec<String> {
         .iter()
         .find(|it| template["kind"] == it.kind)
         .zip(serde_json::value::to_raw_value(template).ok());
-    let mut all =
-        admission.map(|(it, raw)| it.review(&raw, None, Version::V1Beta2).warnings).unwrap_or_default();
+    let mut all = admission.map_or_default(|(it, raw)| it.review(&raw, None, Version::V1Beta2).warnings);
     if let Some((path, spec)) = bootstrap::written(template) {
         let about_the_shell = spec.host().unexpanded(path);
         all.retain(|it| !about_the_shell.contains(it));
@@ -43,11 +42,8 @@ fn errors(template: &Value) -> Vec<String> {
 }
 
 fn check_hidden_fields(seen: &Inventory, template: &Value, entry: &mut Entry) {
-    let fields = seen
-        .former_specs
-        .get(&entry.object)
-        .map(|it| hidden(it, &template["spec"], "spec"))
-        .unwrap_or_default();
+    let fields =
+        seen.former_specs.get(&entry.object).map_or_default(|it| hidden(it, &template["spec"], "spec"));
     if fields.is_empty() {
         return;
     }

@@ -22,7 +22,7 @@ use crate::reach::Reach;
 /// Reads everything now. One read cannot tell whether a lease is being renewed, so it is compared with what the watch
 /// has `seen`.
 pub(crate) async fn read(workload: &WorkloadCluster, seen: Option<Seen>) -> Reach<Controllers> {
-    let history = seen.map(|seen| seen.leases).unwrap_or_default();
+    let history = seen.map_or_default(|seen| seen.leases);
     let read = workload.ask("list the controllers", |client| async move {
         let mut listed = Snapshot::list(&client, &history).await;
         // Behind a load balancer, the next connection may lead to a controller that works.

@@ -12,7 +12,7 @@ use crate::support::name;
 pub async fn listed_on(host: &Machine) -> Result<String> {
     const PEER: &str = "/var/lib/k0s/pki/etcd/peer";
     let url = format!("https://{}:2380/members", host.address());
-    host.exec(&format!("curl -fsSk -m 10 --cert {PEER}.crt --key {PEER}.key {url}")).await
+    host.exec(&format!("curl -fsSk --http1.1 -m 10 --cert {PEER}.crt --key {PEER}.key {url}")).await
 }
 
 /// Checks on each host that etcd has one voter for each of these Machines, and no other member.

@@ -74,7 +74,7 @@ impl Store {
         for key in ["addressing", "AWS_SESSION_TOKEN"] {
             secret[key] = json!(secret[key].as_str().unwrap_or_default());
         }
-        secret["proxy"] = json!(proxy.as_ref().map(Squid::url).unwrap_or_default());
+        secret["proxy"] = json!(proxy.as_ref().map_or_default(Squid::url));
         let this = Self { server, identity: s3::age_identity()?, secret, endpoint, _proxy: proxy };
         this.apply_secrets(run).await?;
         Ok(this)

@@ -131,7 +131,7 @@ impl TestRun {
             })
         };
         let seen = self.until(kind, name, &what, holds).await?;
-        Ok(condition(&seen, type_).map(|(_, _, message)| message.to_owned()).unwrap_or_default())
+        Ok(condition(&seen, type_).map_or_default(|(_, _, message)| message.to_owned()))
     }
 
     /// Waits until a condition is True.

@@ -77,7 +77,7 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
     let member = Members::of(facts).and_then(|all| all.named(name)?.member);
     let role = member.map_or_else(|| "a controller".to_owned(), |it| format!("etcd member {}", it.name));
     let version = running_version(observed, machine);
-    let shown = version.as_ref().map(ToString::to_string).unwrap_or_default();
+    let shown = version.as_ref().map_or_default(ToString::to_string);
     let mut parts = vec![format!("Machine {name} is {role} and runs {shown}")];
     if observed.control_node(name).is_none() {
         parts.push("it has no ControlNode, so it cannot be updated in place".to_owned());

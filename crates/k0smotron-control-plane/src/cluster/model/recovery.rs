@@ -73,7 +73,7 @@ impl Observed {
 
     /// Its phase.
     pub(crate) fn data_phase(&self) -> DataPhase {
-        self.data_record().map(|record| record.phase).unwrap_or_default()
+        self.data_record().map_or_default(|record| record.phase)
     }
 
     /// The file of a Snapshot that is Ready.

@@ -74,9 +74,8 @@ pub fn patched(
     // k0s takes the rest from the workload cluster, where it follows `k0sConfig`.
     let (own, theirs) = (wanted.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
     // A patch that repeats `k0sConfig` lacks the node mask that `own` may have got.
-    let given = k0s::ClusterConfig::from_user(Some(&json!(wanted.spec.k0s_config)))
-        .map(|it| it.spec())
-        .unwrap_or_default();
+    let given =
+        k0s::ClusterConfig::from_user(Some(&json!(wanted.spec.k0s_config))).map_or_default(|it| it.spec());
     let is_changed =
         |(field, value): &(&String, &Value)| [&own, &given].iter().all(|it| it.get(*field) != Some(value));
     if let Some((field, _)) = theirs.iter().find(is_changed) {
@@ -194,9 +193,7 @@ fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec
 
 /// The part that k0s reads from its file at each start (H-16).
 fn static_part(config: &Value) -> Map<String, Value> {
-    k0s::ClusterConfig::from_user(Some(config))
-        .map(|config| config.cut(&k0s::STATIC).listed)
-        .unwrap_or_default()
+    k0s::ClusterConfig::from_user(Some(config)).map_or_default(|config| config.cut(&k0s::STATIC).listed)
 }
 
 /// The part that is kept in the workload cluster, and its digest (H-16). It depends on the spec alone.

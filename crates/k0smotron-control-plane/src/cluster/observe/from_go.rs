@@ -81,7 +81,7 @@ impl Reader<'_> {
     async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if go_template::has_go_pods(seen) {
             let what = ObjectId::of::<ConfigMap>(&seen.origin.namespace, &seen.names().config());
-            let map = self.hosted.read(&what).await?.map(|it| it.data).unwrap_or_default();
+            let map = self.hosted.read(&what).await?.map_or_default(|it| it.data);
             seen.other_database =
                 takeover::hosted::other_database(&seen.spec, &seen.origin.name, &map["data"]);
         }

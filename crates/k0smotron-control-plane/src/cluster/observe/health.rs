@@ -49,7 +49,7 @@ impl Reader<'_> {
             way: if is_near { Way::Service { host, port } } else { Way::AsWritten },
             replicas: seen.pods.iter().filter(|pod| !pod.deleting).filter_map(replica).collect(),
             components: Component::probed(&wanted.flags, &wanted.config),
-            config: seen.known_config().filter(|_| is_dynamic).map(|known| known.digest).unwrap_or_default(),
+            config: seen.known_config().filter(|_| is_dynamic).map_or_default(|known| known.digest),
             has_konnectivity: !k0s::is_disabled(&wanted.flags, "konnectivity-server"),
             expects_nodes: has_control_plane(&reconcile.object)
                 || !requests_for(hosted, &seen.origin.uid).is_empty(),

@@ -50,7 +50,7 @@ impl Reader<'_> {
             && (switch::data_ends_with_pod(seen)
                 || self.volume_against_switch(seen, claims).await?.is_some());
         let refuses_root = namespace.labels().get(ENFORCED_LEVEL).is_some_and(|level| level == "restricted");
-        Ok((Some(user).filter(|_| !costs_data), refuses_root, seen.now))
+        Ok(((!costs_data).then_some(user), refuses_root, seen.now))
     }
 
     /// An error if the volume of one of these PVCs would keep the pods of another user out (H-134).

@@ -112,7 +112,7 @@ impl Hosted {
             ValidationError::new("spec.service", "", message)
         } else {
             let remedy = switch::remedy(seen, seen.spec.is_restricted(), &status.message);
-            let remedy = remedy.map(|remedy| format!("; {remedy}")).unwrap_or_default();
+            let remedy = remedy.map_or_default(|remedy| format!("; {remedy}"));
             let message =
                 format!("the API server refuses an object generated from it: {}{remedy}", status.message);
             ValidationError::new(sources.as_deref().unwrap_or("spec"), "", message)

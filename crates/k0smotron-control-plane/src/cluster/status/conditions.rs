@@ -344,7 +344,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     let has_surplus = seen.pods.iter().any(|pod| pod.ordinal() >= Some(wanted));
     if updated == wanted && all == wanted && !etcd_is_outdated && !surges && !has_surplus {
         let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
-        let message = announcement.map(|text| text + held).unwrap_or_default();
+        let message = announcement.map_or_default(|text| text + held);
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
     let has_second_pod =
@@ -363,7 +363,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     } else {
         format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
     };
-    let why = pod_problem(&situation.seen.pods).map(|why| format!("; {why}")).unwrap_or_default();
+    let why = pod_problem(&situation.seen.pods).map_or_default(|why| format!("; {why}"));
     Condition::new(
         up_to_date::TYPE,
         false,

@@ -138,7 +138,7 @@ fn is_being_replaced(situation: &Situation<'_>, name: &str) -> bool {
 }
 
 fn in_brackets(why: Option<String>) -> String {
-    why.map(|why| format!(" ({why})")).unwrap_or_default()
+    why.map_or_default(|why| format!(" ({why})"))
 }
 
 /// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.

@@ -10,7 +10,7 @@ pub(super) fn remark(situation: &Situation<'_>) -> String {
     let due = restarts.into_iter().find(|(_, (restart, _))| *restart != Restart::Nothing);
     let blocker =
         due.and_then(|(set, (_, urgency))| situation.permit(Disruption::Restart(set, *urgency)).err());
-    blocker.and_then(end).map(|end| format!("; the next restart waits until {end}")).unwrap_or_default()
+    blocker.and_then(end).map_or_default(|end| format!("; the next restart waits until {end}"))
 }
 
 fn end(blocker: Blocker) -> Option<&'static str> {

@@ -41,7 +41,7 @@ fn progress(Situation { seen, recovery: next, membership, .. }: &Situation<'_>) 
         Stage::Starting => {
             let own = seen.etcd_pods.iter().find(|pod| pod.name == *survivor).map(std::slice::from_ref);
             let problem = own.and_then(pod_problem).or_else(|| pod_problem(&seen.pods));
-            let problem = problem.map(|it| format!(" ({it})")).unwrap_or_default();
+            let problem = problem.map_or_default(|it| format!(" ({it})"));
             format!("waiting for the API{problem}; the other members' volumes are kept until it is available")
         }
     };

@@ -72,7 +72,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         seen.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&seen.origin));
     // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
     let passed_over = seen.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
-    let newer = passed_over.map(|it| format!("{it}; ")).unwrap_or_default();
+    let newer = passed_over.map_or_default(|it| format!("{it}; "));
     let keys = if seen.spec.own_encryption_flag()
         && seen.data_record().is_none_or(|it| it.restored.as_deref() != asked)
     {

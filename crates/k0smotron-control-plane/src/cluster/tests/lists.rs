@@ -76,7 +76,7 @@ fn h151_only_a_new_cluster_is_refused_several_replicas_on_nats() {
         ..with_spec(&format!("{SQL}\nreplicas: {replicas}"))
     };
     let kept = vec![Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() }];
-    for (case, (seen, is_refused)) in [
+    let cases = vec![
         (with_spec(NATS), true),
         (on("nats://a?noEmbed", 2), true),
         (on("nats://a?noEmbed", 1), false),
@@ -84,10 +84,8 @@ fn h151_only_a_new_cluster_is_refused_several_replicas_on_nats() {
         (with_spec("storage: {type: nats}"), false),
         (settled(NATS), false),
         (Observed { claims: kept, ..with_spec(NATS) }, false),
-    ]
-    .into_iter()
-    .enumerate()
-    {
+    ];
+    for (case, (seen, is_refused)) in cases.into_iter().enumerate() {
         let plan = plan(&seen);
         let message = &condition(&plan, "Reconciled").message;
         assert_eq!(message.contains("must be 1 for a new cluster on NATS"), is_refused, "{case}: {message}");

@@ -50,8 +50,8 @@ fn a_pod_that_is_not_ready_on_an_outdated_revision_restarts_at_once() {
 #[test]
 fn a_member_that_was_ready_a_moment_ago_is_not_replaced_while_the_new_revision_does_not_start() {
     let mut seen = settled(ETCD);
-    for pod in 0..2 {
-        seen.etcd_pods[pod].fact.revision = "former".into();
+    for pod in &mut seen.etcd_pods[..2] {
+        pod.fact.revision = "former".into();
     }
     seen.etcd_pods[1].fact.ready_since = None;
     seen.etcd_pods[1].fact.unready_since = Some(seen.now);
@@ -76,8 +76,8 @@ fn members_that_are_all_unreachable_are_not_replaced_by_a_revision_without_an_im
     for pod in &mut seen.etcd_pods {
         (pod.fact.ready_since, pod.fact.unready_since) = (None, Some(now));
     }
-    for pod in 0..2 {
-        seen.etcd_pods[pod].fact.revision = "former".into();
+    for pod in &mut seen.etcd_pods[..2] {
+        pod.fact.revision = "former".into();
     }
     seen.now = now.checked_add(SignedDuration::from_mins(11)).unwrap();
     seen.etcd_pods[2].fact.problem = Some("ImagePullBackOff: no such image".into());

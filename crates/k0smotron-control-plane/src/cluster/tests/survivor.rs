@@ -217,7 +217,8 @@ fn h124_a_kept_pvc_that_does_not_answer_has_its_time_and_is_not_called_lost() {
     let mut unbound = on_kept_claims(ETCD, &[2]);
     let claim = &mut unbound.claims.iter_mut().find(|it| it.name.ends_with("-1")).unwrap().fact;
     (claim.phase, claim.volume) = ("Pending".into(), String::new());
-    for mut seen in [on_kept_claims(ETCD, &[1, 2]), rebound, unbound] {
+    let cases = vec![on_kept_claims(ETCD, &[1, 2]), rebound, unbound];
+    for mut seen in cases {
         assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, "Inspecting");
         assert_eq!(reconciled(seen.clone()).etcd_record(), None);
         seen.status.conditions = without_quorum(ETCD, &[]).status.conditions;

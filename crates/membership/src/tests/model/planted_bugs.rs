@@ -242,7 +242,7 @@ fn mistake(facts: &mut Facts, real: Attempt, assumed: Attempt) {
 }
 
 fn names(facts: &Facts, which: fn(&Controller) -> bool) -> Vec<String> {
-    let all = Members::of(facts).map(|members| members.controllers).unwrap_or_default();
+    let all = Members::of(facts).map_or_default(|members| members.controllers);
     all.iter().filter(|one| which(one)).map(Controller::name).collect()
 }
 

@@ -49,5 +49,5 @@ pub async fn lock_out_old_credentials(run: &TestRun, old: &Witness) -> Result<()
 
 fn offered(control_plane: &Value) -> Option<&str> {
     let (status, _, message) = condition(control_plane, "CertificatesAvailable")?;
-    Some(message.split_once(&format!("{REPLACE_CAS}="))?.1.trim_end_matches('`')).filter(|_| status == "True")
+    (status == "True").then_some(message.split_once(&format!("{REPLACE_CAS}="))?.1.trim_end_matches('`'))
 }

@@ -195,8 +195,8 @@ fn describe(state: &Value) -> Option<String> {
         Some(255) if reason == "Unknown" => None,
         Some(_) => message.and_then(reconcile::last_error),
     };
-    let code = code.map(|code| format!(" (exit code {code})")).unwrap_or_default();
-    Some(format!("{reason}{code}{}", message.map(|message| format!(": {message}")).unwrap_or_default()))
+    let code = code.map_or_default(|code| format!(" (exit code {code})"));
+    Some(format!("{reason}{code}{}", message.map_or_default(|message| format!(": {message}"))))
 }
 
 /// The name of the Secret with the k0s configuration that a pod mounts.

@@ -86,7 +86,7 @@ fn finding(seen: &Observed, etcd: &Membership, name: &str, answer: Option<&Answe
         None if !etcd.has_durable_data(name) => Some("its volume is lost".to_owned()),
         None => {
             let cause = pod.map_or(Some("it has no pod"), |pod| pod.fact.cause());
-            let cause = cause.map(|it| format!(" ({it})")).unwrap_or_default();
+            let cause = cause.map_or_default(|it| format!(" ({it})"));
             Some(format!("it does not answer{cause}, and its volume may have newer data"))
         }
     };

@@ -116,7 +116,7 @@ pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) ->
     }
     let message = |set: &Seen<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
         fields.extend(growing(seen, wanted, set).iter().map(|size| size.field));
-        let harm = harm.map(|harm| format!(", although {harm}")).unwrap_or_default();
+        let harm = harm.map_or_default(|harm| format!(", although {harm}"));
         (!fields.is_empty()).then(|| {
             format!(
                 "the Go implementation had not applied {} to StatefulSet {}; to apply the change and \

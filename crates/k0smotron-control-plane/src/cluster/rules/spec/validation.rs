@@ -55,7 +55,7 @@ fn check_patched(wanted: &Wanted<'_>) -> Option<Result<(), ValidationError>> {
 /// The settings in `k0sConfig` that have no effect, or could not be checked.
 pub fn warnings(wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let check = |_| wanted.spec.check_config(&wanted.config, &wanted.version, ConfigStage::Complete).warnings;
-    let mut all = wanted.spec.k0s_config.as_ref().map(check).unwrap_or_default();
+    let mut all = wanted.spec.k0s_config.as_ref().map_or_default(check);
     if wanted.spec.is_customised()
         && let Ok(Some((path, mut patched))) = sample::with_address(wanted, |it| config::patched(wanted, it))
     {

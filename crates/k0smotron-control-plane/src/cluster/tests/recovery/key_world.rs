@@ -68,7 +68,7 @@ impl KeyWorld {
     /// Reason and message of a condition.
     pub fn says(&self, type_: &str) -> String {
         let found = plan(&self.observed()).conditions.into_iter().find(|it| it.type_ == type_);
-        found.map(|it| format!("{}: {}", it.reason, it.message)).unwrap_or_default()
+        found.map_or_default(|it| format!("{}: {}", it.reason, it.message))
     }
 
     pub fn reconcile(&mut self) {

@@ -48,7 +48,7 @@ impl World {
 
     /// Sets the annotation that a condition shows, if it does.
     pub fn confirm(&mut self, type_: &str, key: &str) -> bool {
-        let message = self.condition(type_).map(|it| it.message).unwrap_or_default();
+        let message = self.condition(type_).map_or_default(|it| it.message);
         let value = message.split_once(&format!("{key}=")).map(|(_, value)| value.to_owned());
         value.map(|value| self.seen.origin.annotations.insert(key.to_owned(), value)).is_some()
     }

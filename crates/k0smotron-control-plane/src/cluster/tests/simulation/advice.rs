@@ -140,7 +140,7 @@ impl World {
             self.require(is_saved, "the advised Snapshot fails");
         }
         let doomed = self.pods().find(|pod| self.claim_of(&pod.name).is_some_and(|claim| claim.deleting));
-        self.delete_pod(&doomed.map(|pod| pod.name.clone()).unwrap_or_default());
+        self.delete_pod(&doomed.map_or_default(|pod| pod.name.clone()));
     }
 
     fn correct_spec(&mut self) {

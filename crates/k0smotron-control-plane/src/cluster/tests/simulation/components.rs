@@ -61,7 +61,7 @@ impl World {
             self.manager.history = None;
             return;
         }
-        let config = seen.known_config().map(|known| known.digest).unwrap_or_default();
+        let config = seen.known_config().map_or_default(|known| known.digest);
         let history = self.manager.history.get_or_insert_default();
         if history.follow(seen.now, &config, &replicas, &Component::ALL) {
             self.manager.next_check = seen.now;

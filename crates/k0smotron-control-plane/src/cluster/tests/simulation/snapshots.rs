@@ -145,10 +145,8 @@ impl World {
             return;
         };
         bind(&mut claim.fact);
-        let (uid, data) = (
-            claim.uid.clone(),
-            self.bucket.files.get(snapshot).map(|it| it.data.clone()).unwrap_or_default(),
-        );
+        let (uid, data) =
+            (claim.uid.clone(), self.bucket.files.get(snapshot).map_or_default(|it| it.data.clone()));
         if self.user.confirmed.get(snapshot) == Some(&self.user.restores) {
             self.acknowledged = data.last_write;
         }

@@ -33,12 +33,12 @@ impl Membership {
                 return self.unproven_claim(&member.name);
             }
             let claim = self.claims.iter().find(|claim| runs && claim.pod == member.name && !claim.lost);
-            claim.map(|claim| claim.uid.clone()).unwrap_or_default()
+            claim.map_or_default(|claim| claim.uid.clone())
         };
         let starts_with = |member: &Member| match (bootstrapping, same(member)) {
             _ if member.started || self.ready(&member.name) => Vec::new(),
             (Some(before), _) => before.members.iter().map(|initial| initial.name.clone()).collect(),
-            (None, known) => known.map(|known| known.starts_with.clone()).unwrap_or_default(),
+            (None, known) => known.map_or_default(|known| known.starts_with.clone()),
         };
         let members: Vec<_> = voters
             .iter()

@@ -210,7 +210,7 @@ impl Membership {
             since: known.map_or(self.now, |known| known.since),
             claim,
             former_pod: known.map_or_else(
-                || self.pod(name).filter(|pod| !pod.deleting).map(|pod| pod.uid.clone()).unwrap_or_default(),
+                || self.pod(name).filter(|pod| !pod.deleting).map_or_default(|pod| pod.uid.clone()),
                 |known| known.former_pod.clone(),
             ),
         };
