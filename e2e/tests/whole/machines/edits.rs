@@ -12,7 +12,7 @@ use super::state::JOINED_AT;
 use super::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, MACHINE, answer, kubectl, name, workload_client};
 
-pub const LONG_AGO: &str = "2020-01-01T00:00:00Z";
+const LONG_AGO: &str = "2020-01-01T00:00:00Z";
 const NOTE: &str = "survives";
 
 impl OnMachines<'_> {

@@ -18,7 +18,6 @@ use testbed::dice::Dice;
 use tokio::time::sleep;
 
 use super::downloads::Downloads;
-use super::edits::LONG_AGO;
 use super::state::JOINED_AT;
 use super::{NAME, OnMachines, ensure_clean, members};
 use crate::operations::{all_passed, rounds_or, selected};
@@ -36,6 +35,7 @@ const TIMEOUT: Duration = Duration::from_mins(20);
 const WRITER_PAUSE: Duration = Duration::from_millis(500);
 /// What is left of the minute after a join in which no controller is removed.
 const AFTER_A_JOIN: SignedDuration = SignedDuration::from_secs(10);
+const MINUTE: SignedDuration = SignedDuration::from_mins(1);
 /// These must be True after each round, and their changes are printed.
 const CONDITIONS: [&str; 6] = [
     "Reconciled",
@@ -73,6 +73,10 @@ async fn soak(
     store: &Store,
 ) -> Result<()> {
     let pool = OnMachines::pool(run, 4, e2e::pool::JOIN_PORT).await?;
+    for host in &pool.hosts {
+        // Only kubelets need the test bed's links there, and a host that was never used must count as clean.
+        host.exec("rm -r /var/lib/k0s/bin").await?;
+    }
     let downloads = Downloads::of(run, &pool, &versions.each_ref()).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         // With open health paths, the older k0s could not be installed in place.
@@ -190,11 +194,12 @@ impl OnMachines<'_> {
             }
             for machine in self.controllers().await? {
                 let metadata = &machine["metadata"];
-                let joined = metadata["annotations"][JOINED_AT].as_str().filter(|it| *it != LONG_AGO);
+                let joined = metadata["annotations"][JOINED_AT].as_str();
                 let joined = joined.and_then(|it| it.parse::<Timestamp>().ok());
-                if joined.is_some_and(|it| it + AFTER_A_JOIN < reconcile::clock::now()) {
+                let now = reconcile::clock::now();
+                if joined.is_some_and(|it| (AFTER_A_JOIN..MINUTE).contains(&now.duration_since(it))) {
                     // The manager also records a leave there. After a conflict with it, the next pass looks again.
-                    let change = json!({"resourceVersion": metadata["resourceVersion"], "annotations": {JOINED_AT: LONG_AGO}});
+                    let change = json!({"resourceVersion": metadata["resourceVersion"], "annotations": {JOINED_AT: format!("{:.0}", now - MINUTE * 2)}});
                     let _ = self.run.patch(MACHINE, name(&machine), json!({"metadata": change})).await;
                 }
             }
