@@ -18,7 +18,7 @@ prepare() {
 }
 refuse() {
   (umask 077 && printf '%s\n' "$1" | head -n 1 >"$state.cause")
-  for _ in 1 2 3; do report true && break; sleep 5; done
+  for _ in 1 2 3; do report true >/dev/null && break; sleep 5; done
   cat "$state.cause" >&2
   exit 1
 }
