@@ -227,7 +227,10 @@ async fn h47_no_tenant_gets_a_token_for_a_cluster_of_another_namespace() -> Resu
     let world = &tenant.world;
     // The manager may read all Secrets, and some by names that tenants choose. A name becomes a part of the URL.
     for path in ["../../b/secrets/c1-kubeconfig", "..%2f..%2fb%2fsecrets%2fc1-kubeconfig"] {
-        ensure!(world.secret("a", path).await?.is_none(), "a path as the name leads to another namespace");
+        match world.secret("a", path).await {
+            Ok(found) => ensure!(found.is_none(), "a path as the name leads to another namespace"),
+            Err(error) => ensure!(matches!(error.downcast_ref(), Some(kube::Error::BuildRequest(_))), error),
+        }
     }
     let mut manager = world.start(world.client.clone(), "");
     for stopped in [false, true] {
