@@ -100,7 +100,12 @@ async fn joiners_that_fail_their_health_check_are_replaced(server: &ControlPlane
     world.until_machine(2, "its record", |it| it["metadata"]["annotations"][SINCE].is_string()).await?;
     world.backdate(&world.machine(2), SINCE, 2).await?;
     world.health_check(2, false).await?;
+    // There is no etcd here whose list would show that it is not the second of two voters (I-45).
+    world.says("Reconciled", &["MachineHeld", "skip-etcd-leave"]).await?;
+    let annotation = |name: &str| json!({"metadata": {"annotations": {name: "true"}}});
+    world.objects.patch("Machine", &world.machine(2), annotation("k0smotron.io/skip-etcd-leave")).await?;
     world.reaches(&[Gone, Voting, Gone, Joining]).await?;
+    world.objects.patch("K0sControlPlane", "cp", annotation("k0smotron.io/retry-join")).await?;
     world.actor.held.joins = false;
     world.settles(3).await.map(drop)
 }

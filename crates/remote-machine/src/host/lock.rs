@@ -80,7 +80,7 @@ impl Lock {
                 Err(_) => drop(tokio::time::timeout(Duration::from_secs(1), live.input(b"\n")).await),
             }
         };
-        if live.finish_input().await.is_ok() {
+        if matches!(tokio::time::timeout(BEAT, live.finish_input()).await, Ok(Ok(()))) {
             // The end of its output means that the lock is released. If it does not come, the connection is about to
             // end, and that releases the lock too.
             let _ = tokio::time::timeout(Duration::from_secs(5), async {

@@ -117,7 +117,11 @@ impl<'a> Shell<'a> {
 
     /// Starts a script whose standard input stays open.
     pub(super) async fn start(&self, script: &Script) -> Result<Live, Failure> {
-        let mut live = self.connection.start(&self.line(script), script.text().as_bytes()).await?;
+        let (line, text) = (self.line(script), script.text());
+        let started = tokio::time::timeout(SHORT, self.connection.start(&line, text.as_bytes())).await;
+        let mut live = started.map_err(|_| {
+            Failure::new(Reason::ConnectFailed, "the host stopped answering when it was asked for a session")
+        })??;
         let mut output = Output::default();
         let skipped = tokio::time::timeout(SHORT, async {
             while let Some(line) = live.line().await? {
