@@ -117,8 +117,8 @@ impl<'a> Shell<'a> {
 
     /// Starts a script whose standard input stays open.
     pub(super) async fn start(&self, script: &Script) -> Result<Live, Failure> {
-        let (line, text) = (self.line(script), script.text());
-        let started = tokio::time::timeout(SHORT, self.connection.start(&line, text.as_bytes())).await;
+        let (command, text) = (self.line(script), script.text());
+        let started = tokio::time::timeout(SHORT, self.connection.start(&command, text.as_bytes())).await;
         let mut live = started.map_err(|_| {
             Failure::new(Reason::ConnectFailed, "the host stopped answering when it was asked for a session")
         })??;
