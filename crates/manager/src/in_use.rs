@@ -35,10 +35,6 @@ enum Use {
 
 /// Keeps the policy current until the context stops.
 pub fn start(context: &Context, mode: Mode, namespace: Option<String>) {
-    // The policy is about all namespaces, and such a manager may be unable to see the others.
-    if !context.scope().namespaces.is_empty() {
-        return;
-    }
     let (client, stop) = (context.client().clone(), context.stop().clone());
     context.spawn(async move {
         let (client, namespace) = (&client, namespace.as_deref());
@@ -53,7 +49,7 @@ pub fn start(context: &Context, mode: Mode, namespace: Option<String>) {
     });
 }
 
-/// Has its own watch, because the controllers see neither all kinds nor, with a watch filter, all objects.
+/// Has its own watch, because the controllers see neither all kinds nor, with a watch filter or `--namespace`, all objects.
 async fn follow(client: &Client, kind: &Kind, namespace: Option<&str>, uses: &watch::Sender<Uses>) {
     let of_kind = GroupVersionKind::gvk(kind.group, Version::V1Beta2.name(), kind.kind);
     let resource = ApiResource::from_gvk_with_plural(&of_kind, kind.plural);

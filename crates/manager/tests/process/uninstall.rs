@@ -34,7 +34,7 @@ async fn story(options: ControlPlaneOptions) -> Result<()> {
     std::fs::write(&file, bundle::yaml(BUNDLE, IMAGE)?)?;
     let uninstall = || kubectl(bed, &format!("delete --timeout=2m -f {}", file.display()));
 
-    let manager = install(bed, "first").await?;
+    let manager = install(bed, "first", &["--namespace=shop,k0smotron"]).await?;
     bed.namespace("shop").await?;
     bed.create_hosted("shop", "far", json!({})).await?;
     until_refused(bed, CLUSTERS, true).await?;
@@ -72,7 +72,7 @@ async fn story(options: ControlPlaneOptions) -> Result<()> {
     assert_eq!(census(bed)?, before);
 
     let position = bed.server.audit_position()?;
-    let manager = install(bed, "second").await?;
+    let manager = install(bed, "second", &[]).await?;
     assert_eq!(census(bed)?, before);
     let mut writes = bed.server.audit_since(position)?;
     writes.retain(|it| it.user == account(BUNDLE) && it.is_write() && it.name == "k0smotron-in-use");
@@ -90,9 +90,9 @@ async fn story(options: ControlPlaneOptions) -> Result<()> {
     Ok(())
 }
 
-async fn install(bed: &Bed, name: &str) -> Result<Manager> {
+async fn install(bed: &Bed, name: &str, args: &[&str]) -> Result<Manager> {
     bed.install(&bundle::objects(BUNDLE, IMAGE)?).await?;
-    let manager = bed.manager(name, BUNDLE, &[])?;
+    let manager = bed.manager(name, BUNDLE, args)?;
     manager.until_ready().await?;
     Ok(manager)
 }
