@@ -16,16 +16,17 @@ const LONGEST_TIMER: Duration = Duration::from_mins(5);
 /// The rules, in order:
 ///
 /// 1. The cluster is being deleted, is paused, or has no time to live: do nothing.
-/// 2. The annotation cannot be followed: warn.
+/// 2. The annotation cannot be followed, or a control plane `is_kept` by its label: warn. Control planes are not watched.
 /// 3. There is time left: wait.
 /// 4. Delete the cluster, unless it has changed since it was read. So an extension that has succeeded always counts.
-pub fn plan<K: Expires>(cluster: &K, now: Timestamp) -> Plan<()> {
+pub fn plan<K: Expires>(cluster: &K, now: Timestamp, is_kept: bool) -> Plan<()> {
     let settled = Plan::nothing("Settled", "");
-    match &cluster.time_to_live() {
+    match &if is_kept { TimeToLive::of_protected() } else { cluster.time_to_live() } {
         _ if cluster.meta().deletion_timestamp.is_some() || cluster.is_paused() => settled,
         TimeToLive::Unlimited => settled,
         TimeToLive::Refused(reason, message) => Plan {
             events: vec![Event { publish: PublishWhen::New, ..Event::warning(*reason, message) }],
+            next: if is_kept { Next::In(LONGEST_TIMER) } else { Next::OnChange },
             ..Plan::nothing(reason.name, message)
         },
         TimeToLive::Until(end) if *end > now => {

@@ -15,7 +15,7 @@ fn plan_of<K: Expires>(time_to_live: &str, more: Value) -> Plan<()> {
     }});
     k0s::merge(&mut object, more);
     let now = "2026-01-01T01:00:00Z".parse().unwrap();
-    plan::plan(&from_value::<K>(object).unwrap(), now)
+    plan::plan(&from_value::<K>(object).unwrap(), now, false)
 }
 
 #[track_caller]

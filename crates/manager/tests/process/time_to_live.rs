@@ -58,9 +58,16 @@ async fn h_67_a_cluster_is_deleted_when_its_time_is_over_or_an_event_says_why_no
         of_cluster_api("overdue", "K0sControlPlane", false),
         of_cluster_api("paused", "K0sControlPlane", true),
         of_cluster_api("foreign", "KubeadmControlPlane", false),
+        of_cluster_api("protected", "K0smotronControlPlane", false),
+        json!({
+            "apiVersion": "controlplane.cluster.x-k8s.io/v1beta2", "kind": "K0smotronControlPlane", "spec": {},
+            "metadata": {"name": "protected", "namespace": NAMESPACE, "labels": {"k0smotron.io/deletion-protection": "true"}},
+        }),
     ] {
         bed.apply(object).await?;
     }
+    // The policy that would refuse its deletion is ignored while an API server starts.
+    bed.server.kubectl(&["delete", "validatingadmissionpolicybindings", "--all"])?;
     let manager = bed.manager("expiring", Bundle::ControlPlane, &["--insecure-diagnostics"])?;
     manager.until_ready().await?;
     let began = Instant::now();
@@ -76,16 +83,14 @@ async fn h_67_a_cluster_is_deleted_when_its_time_is_over_or_an_event_says_why_no
     assert!(!is_deleted(&clusters, "paused").await?);
     bed.apply(of_cluster_api("paused", "K0sControlPlane", false)).await?;
     eventually("the resumed cluster is deleted", || is_deleted(&clusters, "paused")).await?;
-    for (api, name) in [(&ours, "unreadable"), (&clusters, "foreign")] {
+    for (api, name) in [(&ours, "unreadable"), (&clusters, "foreign"), (&clusters, "protected")] {
         assert!(!is_deleted(api, name).await?, "{name}");
     }
     // The first one was reconciled again after each change of its status.
-    for reason in ["InvalidDeleteAfter", "DeleteAfterIgnored"] {
+    for (reason, count) in [("InvalidDeleteAfter", 1), ("DeleteAfterIgnored", 2)] {
         let events = events(&bed, reason).await?;
-        assert!(
-            matches!(&events[..], [one] if one.data["type"] == "Warning" && one.data["series"].is_null()),
-            "{events:?}"
-        );
+        let is_single = |it: &DynamicObject| it.data["type"] == "Warning" && it.data["series"].is_null();
+        assert!(events.len() == count && events.iter().all(is_single), "{events:?}");
     }
     assert_eq!(bed.forbidden(&account(Bundle::ControlPlane))?, Vec::<String>::new());
     Ok(())
