@@ -74,3 +74,5 @@ pub fn tunnel_secret(cluster: &str) -> String {
 /// Annotation of a `k0smotron.io` Cluster: the type of its data volume, where the spec would mislead an older manager or the
 /// controller of Snapshots (H-152).
 pub const DATA_VOLUME: &str = "k0smotron.io/data-volume";
+/// Label of a `k0smotron.io` Cluster: its database ends with its pod, so an admission policy refuses that pod's successor (H-153).
+pub const KEEPS_POD: &str = "k0smotron.io/keeps-pod";

@@ -105,3 +105,9 @@ fn ignored(why: &str) -> TimeToLive {
 pub fn is_protected(meta: &ObjectMeta) -> bool {
     meta.labels.as_ref().and_then(|all| all.get(DELETION_PROTECTION)).is_some_and(|it| it != "false")
 }
+
+/// Whether a `k0smotron.io` Cluster has a time to live, or its Cluster of Cluster API has one.
+pub fn is_disposable(meta: &ObjectMeta) -> bool {
+    let is_marked = meta.annotations.as_ref().is_some_and(|all| all.contains_key(DISPOSABLE));
+    TimeToLive::of_hosted(meta).is_limited() || (is_marked && !is_protected(meta))
+}

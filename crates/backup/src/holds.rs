@@ -1,21 +1,20 @@
 //! Keeps what the Snapshot before a deletion needs, because neither garbage collection nor a prune waits for a manager.
 //!
-//! A label on the control plane makes an admission policy keep what it owns (H-161). The Secrets of `spec.backup` get a
-//! finalizer and a label, which [`crate::release`] removes (H-162).
+//! A label on the control plane makes an admission policy keep what it owns (H-161). The Secrets of `spec.backup` and the
+//! ServiceAccount of a role get a finalizer and a label, which [`crate::release`] removes (H-162).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use api::backup::{Before, SNAPSHOT_BEFORE_DELETION};
-use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, ResourceExt as _};
 use reconcile::{Cache, Context, Effect, Guard, Next, ObjectId, Plan, Reconcile, part_of};
 use serde_json::json;
 use snapshot_access::before::{Facts, Gate};
 use snapshot_access::{ControlPlane, Snapshots};
 
-use crate::release::HeldSecret;
+use crate::release::{Held, HeldAccount, HeldSecret};
 use crate::schedule::Scheduled;
 
 /// A Secret is watched only once it has the label.
@@ -25,8 +24,8 @@ const LOOK_FOR_SECRET: Next = Next::In(Duration::from_mins(1));
 pub struct Holds {
     /// The control plane and its uid, if its label must change, and the new value.
     label: Option<(ObjectId, String, Option<&'static str>)>,
-    /// The Secrets that it needs and that are not held, with their uids if they can be.
-    secrets: Vec<(ObjectId, Option<String>)>,
+    /// The objects that it needs and that are not held, with their uids if they can be.
+    objects: Vec<(ObjectId, Option<String>)>,
 }
 
 /// Whether the deletion of a control plane would wait for a Snapshot now.
@@ -36,7 +35,7 @@ fn would_wait<K: ControlPlane>(reconcile: &Reconcile<K>, facts: &Facts) -> bool 
         namespace: &reconcile.key.namespace,
         cluster: control_plane.cluster_name().unwrap_or_default(),
         backup: control_plane.backup(),
-        is_covered: control_plane.backup_source().is_ok(),
+        is_covered: control_plane.is_covered(),
         annotations: control_plane.annotations(),
         created: control_plane.creation_timestamp().map(|time| time.0),
         conditions: control_plane.conditions(),
@@ -46,18 +45,19 @@ fn would_wait<K: ControlPlane>(reconcile: &Reconcile<K>, facts: &Facts) -> bool 
     gate.deletion().is_some()
 }
 
-/// The Secrets that a control plane holds. They follow its label, so that one decision holds and releases everything.
-pub fn needed_by(control_plane: &impl ControlPlane) -> BTreeSet<String> {
+/// The objects that a control plane holds. They follow its label, so that one decision holds and releases everything.
+pub fn needed_by<H: Held>(control_plane: &impl ControlPlane) -> BTreeSet<String> {
     let is_labelled = control_plane.labels().contains_key(SNAPSHOT_BEFORE_DELETION);
     let backup = control_plane.backup().filter(|it| is_labelled && it.may_wait_for(Before::Deletion));
-    let names = backup.into_iter().flat_map(|it| [&it.encryption_secret_name, &it.s3.secret_name]);
-    names.filter(|name| !name.is_empty() && reconcile::is_object_name(name)).cloned().collect()
+    let names = backup.into_iter().flat_map(H::names);
+    names.filter(|name| !name.is_empty() && reconcile::is_object_name(name)).map(str::to_owned).collect()
 }
 
 pub async fn observe<K: Scheduled>(
     context: &Context,
     snapshots: &Snapshots,
-    held: &Cache<HeldSecret>,
+    (secrets, accounts): &(Cache<HeldSecret>, Cache<HeldAccount>),
+    is_busy: bool,
     reconcile: &Reconcile<K>,
 ) -> anyhow::Result<Holds> {
     let (control_plane, namespace) = (&*reconcile.object, &reconcile.key.namespace);
@@ -67,17 +67,34 @@ pub async fn observe<K: Scheduled>(
         let what = ObjectId::of::<K>(namespace, &reconcile.key.name);
         holds.label = control_plane.uid().map(|uid| (what, uid, waits.then_some("true")));
     }
-    for name in needed_by(control_plane).into_iter().filter(|_| waits) {
-        if reconcile.get_here(held, &name).await?.is_none() {
-            let found =
-                Api::<Secret>::namespaced(context.client().clone(), namespace).get_metadata_opt(&name).await;
-            let found = found.with_context(|| format!("cannot read Secret {namespace}/{name}"))?;
-            // The API server refuses a new finalizer during a deletion.
-            let uid = found.filter(|it| it.metadata.deletion_timestamp.is_none()).and_then(|it| it.uid());
-            holds.secrets.push((ObjectId::of::<HeldSecret>(namespace, &name), uid));
+    if waits {
+        holds.objects = not_held(context, secrets, reconcile).await?;
+        // Most stores need no ServiceAccount, so a missing one is not awaited, and costs no request at rest (S-5).
+        if is_busy || !holds.objects.is_empty() {
+            let accounts = not_held(context, accounts, reconcile).await?;
+            holds.objects.extend(accounts.into_iter().filter(|(_, uid)| uid.is_some()));
         }
     }
     Ok(holds)
+}
+
+async fn not_held<K: Scheduled, H: Held>(
+    context: &Context,
+    held: &Cache<H>,
+    reconcile: &Reconcile<K>,
+) -> anyhow::Result<Vec<(ObjectId, Option<String>)>> {
+    let (namespace, mut all) = (&reconcile.key.namespace, Vec::new());
+    for name in needed_by::<H>(&*reconcile.object) {
+        if reconcile.get_here(held, &name).await?.is_none() {
+            let found =
+                Api::<H>::namespaced(context.client().clone(), namespace).get_metadata_opt(&name).await;
+            let found = found.with_context(|| format!("cannot read {} {namespace}/{name}", H::kind(&())))?;
+            // The API server refuses a new finalizer during a deletion.
+            let uid = found.filter(|it| it.metadata.deletion_timestamp.is_none()).and_then(|it| it.uid());
+            all.push((ObjectId::of::<H>(namespace, &name), uid));
+        }
+    }
+    Ok(all)
 }
 
 impl Holds {
@@ -88,7 +105,7 @@ impl Holds {
             guard: Guard::Uid(uid.clone()),
             patch: json!({"metadata": {"labels": {SNAPSHOT_BEFORE_DELETION: value}}}),
         }));
-        for (what, uid) in &self.secrets {
+        for (what, uid) in &self.objects {
             let Some(uid) = uid else {
                 plan.next = plan.next.or_sooner(LOOK_FOR_SECRET);
                 continue;

@@ -70,7 +70,8 @@ impl Backups {
 
     fn follow<K: schedule::Scheduled>(&self, context: &Context) {
         // A Secret must be released even if the CRD of Snapshots is gone.
-        context.spawn(release::run::<K>(context.of_one_controller()));
+        context.spawn(release::run::<K, release::HeldSecret>(context.of_one_controller()));
+        context.spawn(release::run::<K, release::HeldAccount>(context.of_one_controller()));
         let (wake, access) = (self.wake.clone(), self.snapshots.clone());
         self.once_served(context, |context, snapshots| async move {
             let control_planes = context.primary::<K>();

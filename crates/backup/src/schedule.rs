@@ -14,7 +14,7 @@ use snapshot_access::{ControlPlane, Snapshots};
 
 use crate::holds::{self, Holds};
 use crate::indexes;
-use crate::release::{self, HeldSecret};
+use crate::release::{self, HeldAccount, HeldSecret};
 use crate::subject::Subject;
 
 /// Clusters with the same schedule are spread over so many seconds.
@@ -27,9 +27,9 @@ const CONCURRENCY: usize = 2;
 pub trait Scheduled: ControlPlane {
     /// The name of the controller for this kind.
     const CONTROLLER: &'static str;
-    /// The name of the controller that releases its Secrets.
-    const RELEASER: &'static str;
-    /// The finalizer and label of those Secrets. Each kind has its own, because a manager may not serve the other kind yet.
+    /// The names of the controllers that release its Secrets and its ServiceAccount.
+    const RELEASERS: [&'static str; 2];
+    /// The finalizer and label of those objects. Each kind has its own, because a manager may not serve the other kind yet.
     const IN_USE: &'static str;
     /// The field manager of both.
     const HOLDER: FieldManager;
@@ -37,14 +37,14 @@ pub trait Scheduled: ControlPlane {
 
 impl Scheduled for HostedCluster {
     const CONTROLLER: &'static str = "hosted-backup-schedule";
-    const RELEASER: &'static str = "hosted-backup-secret";
+    const RELEASERS: [&'static str; 2] = ["hosted-backup-secret", "hosted-backup-account"];
     const IN_USE: &'static str = "k0smotron.io/hosted-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-hosted-backup");
 }
 
 impl Scheduled for K0sControlPlane {
     const CONTROLLER: &'static str = "k0scontrolplane-backup-schedule";
-    const RELEASER: &'static str = "k0scontrolplane-backup-secret";
+    const RELEASERS: [&'static str; 2] = ["k0scontrolplane-backup-secret", "k0scontrolplane-backup-account"];
     const IN_USE: &'static str = "k0smotron.io/machines-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-machines-backup");
 }
@@ -127,7 +127,7 @@ struct Scheduler<K> {
     context: Context,
     snapshots: Cache<Snapshot>,
     access: Snapshots,
-    held: Cache<HeldSecret>,
+    held: (Cache<HeldSecret>, Cache<HeldAccount>),
     kind: PhantomData<K>,
 }
 
@@ -151,7 +151,8 @@ impl<K: Scheduled> Controller for Scheduler<K> {
             Vec::new()
         };
         let snapshots = snapshot_access::of_cluster(&all, &subject.cluster);
-        let holds = holds::observe(&self.context, &self.access, &self.held, reconcile).await?;
+        let is_busy = snapshots.iter().any(Snapshot::is_pending);
+        let holds = holds::observe(&self.context, &self.access, &self.held, is_busy, reconcile).await?;
         Ok((Observed { subject, snapshots, now: reconcile.now }, holds))
     }
 
@@ -172,17 +173,18 @@ pub async fn run<K: Scheduled>(
     snapshots: Cache<Snapshot>,
     access: Snapshots,
 ) {
-    let (all, users, held) = (control_planes.clone(), control_planes.clone(), release::held::<K>(&context));
+    let (all, users) = (control_planes.clone(), control_planes.clone());
+    let held = (release::held::<K, _>(&context), release::held::<K, _>(&context));
     let triggers = Triggers::new().by(&snapshots, move |change| {
         let cluster = change.entry().map(|it| &*it.fact.spec.cluster_name);
         let here = all.find_in(&change.key.namespace, indexes::control_plane, cluster.as_slice());
         here.iter().filter(|it| it.fact.cluster_name() == cluster).map(|it| it.key()).collect()
     });
     // A Secret that is replaced loses its finalizer.
-    let triggers = triggers.by(&held, move |change| {
+    let triggers = triggers.by(&held.0, move |change| {
         let name = change.after.is_none().then_some(&*change.key.name);
         users
-            .find_in(&change.key.namespace, release::by_secret, name.as_slice())
+            .find_in(&change.key.namespace, release::by_held::<K, HeldSecret>, name.as_slice())
             .iter()
             .map(|it| it.key())
             .collect()

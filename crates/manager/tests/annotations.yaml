@@ -143,6 +143,12 @@ sections:
     effect: >-
       Set by the manager when it has [chosen a PVC for sqlite](../storage.md#sqlite), and while it keeps the pod of a database on an
       emptyDir.
+  - name: k0smotron.io/keeps-pod
+    place: *hosted
+    value: *true
+    effect: >-
+      A label that the manager sets while it keeps the pod of [a database on an emptyDir](../storage.md#sqlite-on-an-emptydir). The API server
+      then refuses that pod's successor.
   - name: k0smotron.io/disposable
     place: *hosted
     value: *true

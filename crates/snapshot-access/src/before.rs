@@ -13,7 +13,7 @@ use api::backup::{Backup, Before, SKIP_SNAPSHOT, SKIPPED_SNAPSHOT};
 use api::reasons::cluster::restoring;
 use api::reasons::snapshot::ready;
 use api::snapshot::{BEFORE, BEFORE_DELETION};
-use api::time_to_live::{TimeToLive, is_protected};
+use api::time_to_live::TimeToLive;
 use cluster_api::Reason;
 use cluster_api::conditions::find;
 use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
@@ -304,14 +304,13 @@ impl Snapshots {
         let mut causes = refusal.iter().flat_map(|it| &it.details).flat_map(|it| &it.causes);
         let owner = cluster_api::cluster_name(control_plane.meta())
             .and_then(|name| self.context.clusters()?.get(&Key::new(&*namespace, name)));
-        let expires = |meta: &_| TimeToLive::of_hosted(meta).is_limited();
+        let owner_expires = owner.is_some_and(|it| TimeToLive::of_hosted(&it.meta()).is_limited());
         Facts {
             unavailable: all.as_ref().err().cloned(),
             snapshots: all.unwrap_or_default(),
             namespace_ends: causes.any(|cause| cause.reason == "NamespaceTerminating"),
             is_refused: refusal.as_ref().is_some_and(|it| matches!(it.code, 400 | 403 | 404 | 422)),
-            is_disposable: expires(control_plane.meta())
-                || (owner.is_some_and(|it| expires(&it.meta())) && !is_protected(control_plane.meta())),
+            is_disposable: control_plane.is_disposable(owner_expires),
         }
     }
 

@@ -5,7 +5,7 @@ use api::defaults::BackupSource;
 use api::reasons::cluster::{control_plane_functional, reconciled};
 use api::reasons::snapshot::{backup_ready as reasons, ready};
 use api::snapshot::Stored;
-use api::{HostedCluster, K0sControlPlane, Snapshot};
+use api::{HostedCluster, K0sControlPlane, Snapshot, time_to_live};
 use cluster_api::ValidationError;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1;
 use kube::ResourceExt as _;
@@ -19,6 +19,12 @@ pub trait ControlPlane: Primary {
     fn backup(&self) -> Option<&Backup>;
     /// What a Snapshot would copy.
     fn backup_source(&self) -> BackupSource;
+    /// Whether a Snapshot can be taken while it runs.
+    fn is_covered(&self) -> bool {
+        self.backup_source().is_ok()
+    }
+    /// Whether a time to live will end it, given whether its Cluster of Cluster API has one.
+    fn is_disposable(&self, owner_expires: bool) -> bool;
     /// The Snapshot that `spec.restore` names.
     fn snapshot_to_restore(&self) -> Option<&str>;
     /// Whether it should have no pods.
@@ -47,6 +53,15 @@ impl ControlPlane for HostedCluster {
         let mut spec = self.spec.clone();
         spec.persistence.get_or_insert_default().type_ = Some(type_.clone());
         spec.backup_source()
+    }
+
+    fn is_covered(&self) -> bool {
+        self.backup_source().is_ok() && self.spec.shares_its_database()
+    }
+
+    /// Its K0smotronControlPlane may be protected, so only what that has passed on counts.
+    fn is_disposable(&self, _: bool) -> bool {
+        time_to_live::is_disposable(&self.metadata)
     }
 
     fn snapshot_to_restore(&self) -> Option<&str> {
@@ -80,6 +95,10 @@ impl ControlPlane for K0sControlPlane {
 
     fn backup_source(&self) -> BackupSource {
         self.spec.backup_source()
+    }
+
+    fn is_disposable(&self, owner_expires: bool) -> bool {
+        owner_expires && !time_to_live::is_protected(&self.metadata)
     }
 
     fn snapshot_to_restore(&self) -> Option<&str> {

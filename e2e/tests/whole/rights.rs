@@ -61,6 +61,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "a failing component; used in the long run, by the scenario catalogue",
     ),
     ("control-plane", "get", "/serviceaccounts", ROLES),
+    ("control-plane", "patch", "/serviceaccounts", ROLES),
     ("control-plane", "create", "/serviceaccounts/token", ROLES),
     ("control-plane", "get", "batch/jobs", SNAPSHOTS),
     ("control-plane", "create", "batch/jobs", SNAPSHOTS),

@@ -51667,6 +51667,13 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - serviceaccounts
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
   - nodes
   verbs:
   - list
@@ -51958,6 +51965,7 @@ rules:
   - serviceaccounts
   verbs:
   - get
+  - patch
   resourceNames:
   - k0smotron-backup
 - apiGroups:
@@ -54420,7 +54428,7 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: k0smotron-delete-after
+  name: k0smotron-delete-after-deny
   labels:
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
@@ -54528,15 +54536,15 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
     cluster.x-k8s.io/provider: k0sproject-k0smotron
 spec:
-  policyName: k0smotron-snapshot-before-deletion-hosted
-  validationActions:
-  - Deny
   paramRef:
     selector:
       matchExpressions:
       - key: k0smotron.io/snapshot-before-deletion
         operator: Exists
     parameterNotFoundAction: Allow
+  policyName: k0smotron-snapshot-before-deletion-hosted
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -54640,12 +54648,80 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
     cluster.x-k8s.io/provider: k0sproject-k0smotron
 spec:
-  policyName: k0smotron-snapshot-before-deletion-machines
-  validationActions:
-  - Deny
   paramRef:
     selector:
       matchExpressions:
       - key: k0smotron.io/snapshot-before-deletion
         operator: Exists
     parameterNotFoundAction: Allow
+  policyName: k0smotron-snapshot-before-deletion-machines
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-keeps-pod
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Ignore
+  paramKind:
+    apiVersion: k0smotron.io/v1beta2
+    kind: Cluster
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        app: k0smotron
+        component: cluster
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      resources:
+      - pods
+      operations:
+      - CREATE
+  matchConditions:
+  - name: stateful-set
+    expression: >-
+      request.userInfo.username in ['system:kube-controller-manager',
+      'system:serviceaccount:kube-system:statefulset-controller']
+  validations:
+  - expression: object.metadata.labels[?'cluster'].orValue('') != params.metadata.name
+    reason: Forbidden
+    message: >-
+      the cluster would start empty, because its database was on the emptyDir of its
+      former pod; see `kubectl k0smotron describe`
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-keeps-pod
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  paramRef:
+    selector:
+      matchExpressions:
+      - key: k0smotron.io/keeps-pod
+        operator: Exists
+    parameterNotFoundAction: Allow
+  policyName: k0smotron-keeps-pod
+  validationActions:
+  - Deny

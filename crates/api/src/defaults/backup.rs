@@ -62,6 +62,13 @@ impl HostedControlPlaneSpec {
         };
         Err((UNSUPPORTED_STORAGE, why))
     }
+
+    /// Whether a Job can reach the database while the pods run.
+    pub fn shares_its_database(&self) -> bool {
+        let modes = self.own_data_claim().and_then(|claim| claim.access_modes.as_ref());
+        self.backend() != Backend::Sqlite
+            || modes.is_none_or(|all| all.iter().all(|it| it != "ReadWriteOncePod"))
+    }
 }
 
 impl K0sControlPlaneSpec {

@@ -3,7 +3,7 @@ use std::time::Duration;
 use reconcile::{Effect, Next};
 
 use super::*;
-use crate::release::{Observed, plan};
+use crate::release::{HeldSecret, Observed, plan};
 
 #[test]
 fn h162_a_deleted_secret_stays_only_for_a_cluster_that_goes_too() {
@@ -12,7 +12,11 @@ fn h162_a_deleted_secret_stays_only_for_a_cluster_that_goes_too() {
         let metadata =
             json!({"deletionTimestamp": deleted, "finalizers": ["a/b", "k0smotron.io/hosted-backup"]});
         let secret = std::sync::Arc::new(from_value(json!({"metadata": metadata})).unwrap());
-        plan::<HostedCluster>(&Observed { secret, users_leave: users_leave.to_vec(), now: at(1) })
+        plan::<HostedCluster, HeldSecret>(&Observed {
+            object: secret,
+            users_leave: users_leave.to_vec(),
+            now: at(1),
+        })
     };
     for (stays, next) in [
         (of(None, &[false]), Next::OnChange),

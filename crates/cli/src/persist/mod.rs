@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use api::HostedCluster;
 use api::reasons::cluster::{available, control_plane_up_to_date as up_to_date};
-use api::records::CLUSTER_UID;
+use api::records::{CLUSTER_UID, KEEPS_POD};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::{ApiResource, DeleteParams, PostParams, Preconditions};
@@ -62,6 +62,12 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         ));
         return Ok(());
     };
+    // Any other manager would create the StatefulSet with an emptyDir again.
+    ensure!(
+        label(&cluster, KEEPS_POD).is_some(),
+        "the manager does not keep a database in this cluster's pod, so it would not start the cluster on the PVC; upgrade \
+         k0smotron first, and remove the cluster's time to live if it has one"
+    );
     let (sets, pods) = (kind::<StatefulSet>(), kind::<Pod>());
     let trial = host.api(&sets).delete(name(&set), &DeleteParams::default().dry_run()).await;
     trial.with_context(|| format!("StatefulSet {} has to be replaced, but cannot be deleted", name(&set)))?;
@@ -170,7 +176,7 @@ async fn fill(
         timeout(patience, management.watch(&pods, &receiver, runs)).await.ok().with_context(|| {
             format!(
                 "the PVC could not be mounted; see `{}`",
-                management.kubectl("describe pvc", name(&claim))
+                management.kubectl("events", &format!("--for pod/{}", name(&receiver)))
             )
         })??;
         output::note("Copying the database; the API pauses until the new pod is Ready");

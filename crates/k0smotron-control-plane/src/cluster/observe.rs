@@ -27,7 +27,7 @@ mod workload_cluster;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::time_to_live::{DISPOSABLE, TimeToLive, is_protected};
+use api::time_to_live::is_disposable;
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::api::ListParams;
@@ -260,8 +260,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         created: object.creation_timestamp().map(|time| time.0),
         deleting: deleted.is_some(),
         deleted,
-        is_disposable: TimeToLive::of_hosted(object.meta()).is_limited()
-            || (origin.annotations.contains_key(DISPOSABLE) && !is_protected(object.meta())),
+        is_disposable: is_disposable(object.meta()),
         has_finalizer: !our_finalizer.is_empty(),
         other_finalizers,
         spec,

@@ -7,6 +7,7 @@ use api::backup::SNAPSHOT_BEFORE_DELETION as LABEL;
 use serde_json::{Value, json};
 
 use super::Bundle;
+use super::protection::{binding, policy};
 
 /// The policies and their bindings. A kind of control plane can only exist with its provider.
 pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
@@ -44,7 +45,7 @@ fn hold(name: &str, (group, kind, finalizer): (&str, &str, &str), resources: &[(
             "scope": "Namespaced",
         })
     });
-    let policy = json!({
+    let spec = json!({
         // Otherwise a missing CRD would stop garbage collection in all namespaces.
         "failurePolicy": "Ignore",
         "paramKind": {"apiVersion": format!("{group}/v1beta2"), "kind": kind},
@@ -69,16 +70,12 @@ fn hold(name: &str, (group, kind, finalizer): (&str, &str, &str), resources: &[(
             "message": "it stays until its control plane has taken the Snapshot before its deletion",
         }],
     });
-    let binding = json!({
-        "policyName": name,
-        "validationActions": ["Deny"],
+    let labelled = json!({
         // Without a namespace, `paramRef` means that of the request.
         "paramRef": {
             "selector": {"matchExpressions": [{"key": LABEL, "operator": "Exists"}]},
             "parameterNotFoundAction": "Allow",
         },
     });
-    [("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)].map(|(kind, spec)| {
-        json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
-    })
+    [policy(name, &spec), binding(name, name, labelled)]
 }

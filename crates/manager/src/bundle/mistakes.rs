@@ -38,7 +38,8 @@ pub(super) fn time_is_over(name: &str) -> Vec<Value> {
             ),
         }],
     });
-    vec![policy(name, &spec), binding(name, name, json!({}))]
+    // A stored binding of the policy's name warns. Another tool's apply would add to its actions, which cannot be both.
+    vec![policy(name, &spec), binding(&format!("{name}-deny"), name, json!({}))]
 }
 
 /// Refuses the key of the label as a new annotation, which would protect nothing (P-58).

@@ -4,6 +4,7 @@
 //! bundles changes the existing Deployment and does not create a second one.
 
 mod deployment;
+mod empty_dir;
 pub mod extension;
 mod foreground;
 pub(crate) mod in_use;
@@ -165,6 +166,7 @@ pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     all.extend(webhooks::objects(bundle));
     all.extend(protection::objects(bundle));
     all.extend(foreground::objects(bundle));
+    all.extend(empty_dir::objects(bundle));
     for object in &mut all {
         objects::label(object, "manager", bundle.serves_cluster_api());
         objects::protect_from_pruning(object);

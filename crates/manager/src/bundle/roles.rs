@@ -59,6 +59,8 @@ const STANDALONE: &[Rule] = &[
     ("batch", &["cronjobs"], &["get", "delete"]),
     ("k0smotron.io", &["snapshots"], OWN),
     ("k0smotron.io", &["snapshots/status"], PATCH),
+    // A finalizer keeps the one for a store's role until the Snapshot before a deletion.
+    ("", &["serviceaccounts"], WATCH),
     ("", &["nodes"], WATCH),
     // OpenShift names the user of restricted pods in annotations of their namespace.
     ("", &["namespaces"], GET),
@@ -199,7 +201,8 @@ fn for_policy(bundle: Bundle) -> Vec<Value> {
 
 /// The rights for the role of a store, limited to one name, so that no other ServiceAccount can be impersonated (S-14).
 fn for_web_identity(bundle: Bundle) -> Vec<Value> {
-    const RULES: [Rule; 2] = [("", &["serviceaccounts"], GET), ("", &["serviceaccounts/token"], CREATE)];
+    const RULES: [Rule; 2] =
+        [("", &["serviceaccounts"], &["get", "patch"]), ("", &["serviceaccounts/token"], CREATE)];
     let names = [snapshot_access::SERVICE_ACCOUNT.to_owned()];
     RULES.iter().filter(|_| bundle.runs().hosted()).map(|rule| named(rule, &names)).collect()
 }

@@ -241,5 +241,7 @@ names:
 - k0smotron.io/skip-snapshot
 # An older manager only does not check it.
 - k0smotron.io/data-mark
+# It comes only with k0smotron.io/data-volume, which is recorded.
+- k0smotron.io/keeps-pod
 # An older manager takes only the Snapshots that the spec names, and deletes no data because of these.
 - k0smotron.io/hosted-backup k0smotron.io/machines-backup k0smotron.io/skipped-snapshot k0smotron.io/snapshot-before-deletion

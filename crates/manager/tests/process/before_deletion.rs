@@ -13,6 +13,7 @@ use crate::bed::{Bed, account, eventually};
 
 const HERE: &str = "shop";
 const SECRETS: [&str; 2] = ["secret/key", "secret/store"];
+const ACCOUNT: &str = "serviceaccount/k0smotron-backup";
 const CORE: &str = "clusters.cluster.x-k8s.io/metal";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -31,6 +32,7 @@ async fn h161_h162_a_prune_in_the_foreground_waits_for_its_snapshot() -> Result<
 async fn hosted(bed: &Bed) -> Result<()> {
     let manager = bed.manager("hosted", Bundle::Everything, &[])?;
     create_secrets(bed).await?;
+    bed.apply(object("v1", "ServiceAccount", "k0smotron-backup", json!({}))).await?;
     let claim =
         json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
     let spec = json!({
@@ -45,13 +47,18 @@ async fn hosted(bed: &Bed) -> Result<()> {
     until(bed, "kmc/a", |it| it["status"]["version"].is_string()).await?;
     until_secrets_are_held(bed).await?;
 
+    until(bed, ACCOUNT, |it| it["metadata"]["finalizers"].is_array()).await?;
+
     // A Secret can be replaced, and is then held again.
     kubectl(bed, &["delete", SECRETS[0], "--timeout=1m"])?;
     create_secrets(bed).await?;
     until_secrets_are_held(bed).await?;
 
     drop(manager);
-    kubectl(bed, &["delete", "--cascade=foreground", "--wait=false", SECRETS[0], SECRETS[1], "kmc/a"])?;
+    kubectl(
+        bed,
+        &["delete", "--cascade=foreground", "--wait=false", ACCOUNT, SECRETS[0], SECRETS[1], "kmc/a"],
+    )?;
     until_collector_is_refused(bed, "statefulsets").await?;
     let _manager = bed.manager("hosted-again", Bundle::Everything, &[])?;
     let find = [
@@ -66,16 +73,17 @@ async fn hosted(bed: &Bed) -> Result<()> {
     // Longer than a Secret waits for a cluster that stays.
     tokio::time::sleep(Duration::from_secs(12)).await;
     stay(bed, &["pod/kmc-a-0", "statefulset/kmc-a", "secret/a-ca", "configmap/kmc-a-data"])?;
-    for secret in SECRETS {
-        assert!(get(bed, secret)?.is_object(), "{secret}");
+    for name in SECRETS.into_iter().chain([ACCOUNT]) {
+        assert!(get(bed, name)?.is_object(), "{name}");
     }
+    kubectl(bed, &["create", "token", "k0smotron-backup"])?;
 
     let stored = json!({"spec": {"stored": {
         "format": 1, "s3": backup()["s3"], "encryptionSecretName": "key", "path": "a.age", "sha256": "0".repeat(64),
         "size": 1, "storage": "sqlite", "version": "v1.36.3+k0s.2", "dataID": "a", "sealedKeys": "a",
     }}});
     kubectl(bed, &["patch", kubectl(bed, &find)?.trim(), "--type=merge", "-p", &stored.to_string()])?;
-    for name in ["kmc/a", "secret/a-ca"].into_iter().chain(SECRETS) {
+    for name in ["kmc/a", "secret/a-ca", ACCOUNT].into_iter().chain(SECRETS) {
         until(bed, name, Value::is_null).await?;
     }
     Ok(())
@@ -90,7 +98,11 @@ async fn on_machines(bed: &Bed) -> Result<()> {
     let reference = |group: &str, kind: &str| json!({"apiGroup": format!("{group}.cluster.x-k8s.io"), "kind": kind, "name": "metal"});
     let owned = |owner: &str, spec: Value| -> Result<Value> {
         let it = get(bed, owner)?;
-        let owner = json!({"apiVersion": it["apiVersion"], "kind": it["kind"], "name": "metal", "uid": it["metadata"]["uid"]});
+        // As with Cluster API. Otherwise the collector may end the owner's deletion before it has looked at this object.
+        let owner = json!({
+            "apiVersion": it["apiVersion"], "kind": it["kind"], "name": "metal", "uid": it["metadata"]["uid"],
+            "blockOwnerDeletion": true,
+        });
         Ok(json!({"metadata": {"ownerReferences": [owner]}, "spec": spec}))
     };
     let spec = json!({"controlPlaneRef": reference("controlplane", "K0sControlPlane")});

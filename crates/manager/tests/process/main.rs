@@ -9,6 +9,7 @@ mod before_deletion;
 mod dashboard;
 mod data_size;
 mod diagnostics;
+mod empty_dir;
 mod example_files;
 mod examples;
 mod extension;

@@ -31,7 +31,17 @@ async fn long_run_h_120_the_oldest_kubernetes_protects_clusters_too() -> Result<
 
 async fn story(options: ControlPlaneOptions) -> Result<()> {
     let bed = Bed::bare(options).await?;
+    // What adbdf4fc has installed. An apply by another tool adds to that list, and cannot have both actions.
+    let warns = json!({
+        "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding",
+        "metadata": {"name": "k0smotron-delete-after"},
+        "spec": {"policyName": "k0smotron-delete-after", "validationActions": ["Warn"]},
+    });
+    let file = bed.server.dir().join("binding.json");
+    std::fs::write(&file, warns.to_string())?;
+    bed.server.kubectl(&["create", "-f", &file.to_string_lossy()])?;
     bed.install(&testbed::yaml::read(&in_repository(Bundle::Everything.file()))?).await?;
+    bed.server.kubectl(&["delete", "-f", &file.to_string_lossy()])?;
     // The policy for Cluster API lacks its kind so far.
     a_hosted_cluster_keeps_its_keys_and_volumes(&bed).await?;
     let plurals = ["clusters", "machines", "machinedeployments", "machinehealthchecks"];

@@ -82,8 +82,11 @@ fn is_mark_or_policy(change: &Change) -> bool {
 /// What may change since all releases up to adbdf4fc about sqlite on an emptyDir: its budget, the recorded type of its volume, and
 /// the pause that this record causes after a rollback. None is a part of a pod template.
 fn keeps_an_empty_dir(change: &Change) -> bool {
-    const RECORDS: [&str; 2] =
-        ["/metadata/annotations/k0smotron.io/data-volume", "/metadata/annotations/k0smotron.io/features"];
+    const RECORDS: [&str; 3] = [
+        "/metadata/annotations/k0smotron.io/data-volume",
+        "/metadata/annotations/k0smotron.io/features",
+        "/metadata/labels/k0smotron.io/keeps-pod",
+    ];
     let (plural, _, name) = &change.object;
     let is_pause = change.path.starts_with("/status/conditions/Paused/");
     crate::hosted::ON_EMPTY_DIR.iter().any(|cluster| match plural.as_str() {

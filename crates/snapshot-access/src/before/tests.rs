@@ -205,3 +205,16 @@ fn h163_a_skip_is_valid_once() {
         }
     }
 }
+
+#[test]
+fn p_56_a_protected_control_plane_has_its_snapshots_although_its_cluster_has_a_time_to_live() {
+    let hosted =
+        |metadata| from_value::<api::HostedCluster>(json!({"metadata": metadata, "spec": {}})).unwrap();
+    assert!(hosted(json!({"annotations": {"k0smotron.io/disposable": "true"}})).is_disposable(true));
+    assert!(!hosted(json!({})).is_disposable(true));
+    for (label, is_disposable) in [("true", false), ("false", true)] {
+        let metadata = json!({"labels": {"k0smotron.io/deletion-protection": label}});
+        let object = json!({"metadata": metadata, "spec": {"k0sConfigSpec": {}, "machineTemplate": {}}});
+        assert_eq!(from_value::<api::K0sControlPlane>(object).unwrap().is_disposable(true), is_disposable);
+    }
+}

@@ -26,9 +26,10 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
     if let Some(value) = before::used_skip(seen).filter(|_| !plan.disruptive) {
         plan.independent.push(annotate_cluster(seen, &json!({SKIPPED_SNAPSHOT: value})));
     }
-    if matches!(step, Step::StartEmpty)
-        || seen.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting)
-    {
+    if matches!(step, Step::StartEmpty) {
+        // This step is taken only once, so it must not succeed without them.
+        plan.effects.splice(..0, keep_all(seen));
+    } else if seen.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting) {
         plan.independent.extend(keep_all(seen));
     }
 }

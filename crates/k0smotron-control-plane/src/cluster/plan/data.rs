@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use api::HostedCluster;
 use api::reasons::cluster::events as event;
-use reconcile::{Effect, Event, Next};
+use reconcile::{Effect, Event, Guard, Next, ObjectId};
 use serde_json::json;
 
 use super::action::Action;
@@ -91,7 +92,11 @@ pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     plan.events.push(Event::normal(event::TAKEN_BACK, "the generated objects belong to this cluster again"));
 }
 
-/// Records the type of the data volume, so that an older manager leaves the cluster alone.
-pub(super) fn record_volume(situation: &Situation<'_>) -> Option<Effect<Action>> {
-    Some(annotate_cluster(situation.seen, &data_volume::to_record(situation.seen)?))
+/// Records the type of the data volume, for older managers and for the time when none runs.
+pub(super) fn record_volume(Situation { seen, .. }: &Situation<'_>) -> Option<Effect<Action>> {
+    Some(Effect::Patch {
+        what: ObjectId::of::<HostedCluster>(&seen.origin.namespace, &seen.origin.name),
+        guard: Guard::Uid(seen.origin.uid.clone()),
+        patch: json!({"metadata": data_volume::to_record(seen)?}),
+    })
 }

@@ -3,14 +3,18 @@
 use api::reasons::cluster::{control_plane_up_to_date as up_to_date, reconciled, resilient};
 use api::records::DATA_VOLUME;
 use serde_json::{Value, json};
+use snapshot_access::before::Occasion;
 
 use super::world::{self, after, applied, effects, exposed, named, running, with_keys, with_spec};
 use crate::cluster::model::facts::{ClaimFact, NodeFact, Seen};
 use crate::cluster::model::placement::{Host, LocalData};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::nodes::local_volumes;
+use crate::cluster::rules::recovery::before;
 use crate::cluster::rules::storage::data_volume::fill_in;
 use crate::cluster::rules::storage::loss::START_EMPTY;
+use crate::cluster::rules::storage::self_growth::GROWN_SIZE;
 
 const SQLITE: &str = "storage: {type: kine}";
 const ON_EMPTY_DIR: &str = "storage: {type: kine}\npersistence: {type: emptyDir}";
@@ -70,6 +74,19 @@ fn h152_a_stored_cluster_keeps_its_volume_whatever_its_manifest_leaves_out() {
     // Without its StatefulSet it does not look new either.
     let seen = following(Observed { control_plane: None, pods: Vec::new(), ..stored }, SQLITE);
     assert_eq!(condition(&seen, reconciled::TYPE).0, reconciled::DATA_MISSING.name);
+}
+
+#[test]
+fn h152_a_pvc_that_has_never_had_a_volume_is_not_called_the_database() {
+    let mut seen = following(world::reconciled(following(new(SQLITE), SQLITE)), SQLITE);
+    seen.claims.push(named(
+        &seen,
+        "kmc-one-kmc-one-0",
+        ClaimFact { phase: "Pending".into(), ..ClaimFact::default() },
+    ));
+    seen.choice.claim = None;
+    let (_, message) = condition(&following(seen, ON_EMPTY_DIR), reconciled::TYPE);
+    assert!(message.contains("create a new cluster"), "{message}");
 }
 
 #[test]
@@ -153,7 +170,7 @@ fn h155_the_only_copy_on_a_cordoned_node_is_neither_evicted_nor_restarted() {
     seen.pods[0].fact.revision = "former".into();
     assert!(refuses_evictions(&seen, "kmc-one"));
     let (reason, message) = condition(&seen, resilient::TYPE);
-    assert!(reason == "DrainBlocked" && message.contains("k0smotron backup"), "{message}");
+    assert!(reason == "DrainBlocked" && message.contains("set spec.backup"), "{message}");
     assert!(!plan(&seen).disruptive);
     seen.pods[0].fact.problem = Some("1 node(s) were unschedulable".into());
     assert!(condition(&seen, resilient::TYPE).1.contains("uncordon the node, and do not delete it"));
@@ -169,7 +186,11 @@ fn h155_the_only_copy_on_a_cordoned_node_is_neither_evicted_nor_restarted() {
 
     let mut seen = world::serving(ON_EMPTY_DIR);
     seen.placement.hosts.insert("a".into(), Host { is_cordoned: true, ..Host::default() });
-    assert!(condition(&seen, resilient::TYPE).1.contains("k0smotron persist"));
+    for (nodes, first) in [(2, "; move it"), (1, "; uncordon the node, and move it")] {
+        seen.placement.nodes = nodes;
+        let (_, message) = condition(&seen, resilient::TYPE);
+        assert!(message.contains(first) && message.contains("k0smotron persist"), "{message}");
+    }
 }
 
 fn on_nodes(mut seen: Observed, count: usize) -> Observed {
@@ -220,6 +241,67 @@ fn h157_volumes_that_could_never_grow_begin_larger() {
         let mut next = world::reconciled(seen);
         next.choice.cannot_expand = false;
         assert_eq!(size(&applied(&next, set)), expected, "{spec}");
+    }
+}
+
+fn with_claim(mut seen: Observed, name: &str, size: &str) -> Observed {
+    let (requested, capacity) = (size.to_owned(), size.to_owned());
+    let bound =
+        ClaimFact { phase: "Bound".into(), volume: "a".into(), requested, capacity, ..ClaimFact::default() };
+    seen.claims.push(named(&seen, name, bound));
+    seen
+}
+
+#[test]
+fn h157_a_replaced_manifest_keeps_the_size_that_the_manager_has_chosen() {
+    let mut seen = following(new(SQLITE), SQLITE);
+    seen.choice.cannot_expand = true;
+    let mut seen = with_claim(running(world::reconciled(seen)), "kmc-one-kmc-one-0", "4Gi");
+    seen.origin.annotations.clear();
+    let replaced = following(seen, SQLITE);
+    assert_eq!(condition(&replaced, reconciled::TYPE), ("Reconciled".to_owned(), String::new()));
+    assert_eq!(world::reconciled(replaced).origin.annotations[GROWN_SIZE], "4Gi");
+}
+
+#[test]
+fn h157_new_volumes_are_as_large_as_those_on_which_a_cluster_starts() {
+    for (spec, set, claim) in [
+        ("replicas: 1", "kmc-one-etcd", "etcd-data-kmc-one-etcd-0"),
+        (SQLITE, "kmc-one", "kmc-one-kmc-one-0"),
+        (ON_EMPTY_DIR, "kmc-one", "kmc-one-kmc-one-0"),
+    ] {
+        let mut seen = with_claim(new(spec), claim, "4Gi");
+        seen.claims[0].labels.insert(api::records::CLUSTER_UID.into(), "former".into());
+        seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+        let seen = following(seen, spec);
+        assert_eq!(size(&applied(&seen, ("StatefulSet", set))), "4Gi", "{spec}");
+        assert_eq!(world::reconciled(seen).origin.annotations[GROWN_SIZE], "4Gi", "{spec}");
+    }
+}
+
+#[test]
+fn h155_each_driver_of_local_volumes_is_known_by_its_key() {
+    for (key, is_local) in [
+        ("kubernetes.io/hostname", true),
+        ("openebs.io/nodename", true),
+        ("openebs.io/nodeid", true),
+        ("topology.topolvm.io/node", true),
+        ("topology.kubernetes.io/zone", false),
+    ] {
+        let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": ["a"]}]});
+        let volume = json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}});
+        assert_eq!(local_volumes::tie(&serde_json::from_value(volume).unwrap()).is_some(), is_local, "{key}");
+    }
+}
+
+#[test]
+fn h160_a_volume_that_no_job_can_share_holds_up_nothing_by_default() {
+    for (mode, waits) in [("ReadWriteOnce", true), ("ReadWriteOncePod", false)] {
+        let seen = world::serving(&format!(
+            "{SQLITE}\npersistence: {{type: pvc, persistentVolumeClaim: {{spec: {{accessModes: [{mode}]}}}}}}\n\
+             backup: {{encryptionSecretName: key, s3: {{bucket: backups, secretName: store}}}}"
+        ));
+        assert_eq!(before::gate(&seen).is_wanted(Occasion::K0s(1, 37)), waits, "{mode}");
     }
 }
 

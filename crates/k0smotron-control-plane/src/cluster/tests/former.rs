@@ -16,6 +16,7 @@ fn created_again() -> Observed {
     let mut seen = settled(SQLITE);
     seen.origin.uid = "uid-2".into();
     seen.origin.annotations.clear();
+    seen.origin.labels.clear();
     seen.created = Some(seen.now);
     seen.control_plane = None;
     seen

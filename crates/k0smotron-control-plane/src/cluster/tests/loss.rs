@@ -168,6 +168,8 @@ fn h164_a_fresh_start_keeps_the_snapshots_of_the_lost_data() {
     let request = snapshot_access::request("a", "daily", "one", api::snapshot::SCHEDULED);
     let mut seen = without_data(settled(ETCD));
     seen.recovery.before.snapshots.push(request.try_parse().unwrap());
-    let keeps = |seen: &Observed| format!("{:?}", plan(seen).independent).contains("k0smotron.io/keep\"");
-    assert!(!keeps(&seen) && keeps(&confirmed(seen)));
+    let keeps = |effect: &String| effect.contains("k0smotron.io/keep\"");
+    assert!(!effects(&plan(&seen)).iter().any(keeps));
+    // The first effect, so that no failure lets the cluster start without it.
+    assert!(keeps(&effects(&plan(&confirmed(seen)))[0]));
 }

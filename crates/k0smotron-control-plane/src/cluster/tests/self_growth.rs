@@ -120,6 +120,15 @@ fn h127_volumes_double_when_etcd_has_used_half_of_its_space() {
 }
 
 #[test]
+fn h128_a_replaced_manifest_keeps_the_size_to_which_volumes_have_grown_by_default() {
+    let mut seen = measured(grown(""), [200, 200, 597]);
+    seen.spec.storage = with_spec(&of_etcd("size: 1100Mi")).spec.storage;
+    seen.origin.annotations.remove(GROWN_SIZE);
+    assert_eq!(condition(&plan(&seen), "Reconciled").status, ConditionStatus::True);
+    assert_eq!(records(&seen), "2Gi");
+}
+
+#[test]
 fn h127_the_volume_of_sqlite_doubles_up_to_its_maximum() {
     for (volume, size, expected) in
         [("1Gi", 200, ""), ("1Gi", 230, "2Gi"), ("16Gi", 9000, "20Gi"), ("20Gi", 19_000, "")]

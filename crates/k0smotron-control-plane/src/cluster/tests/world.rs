@@ -177,12 +177,9 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                 seen.secrets.push(secret);
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "Cluster" => {
-                let mut annotations = json!(seen.origin.annotations);
-                for (key, value) in patch["metadata"]["annotations"].as_object().unwrap() {
-                    annotations[key] = value.clone();
-                }
-                seen.origin.annotations =
-                    serde_json::from_value(crate::cluster::model::labels::clean(annotations)).unwrap();
+                let mut origin = json!(seen.origin);
+                json_patch::merge(&mut origin, &patch["metadata"]);
+                seen.origin = serde_json::from_value(origin).unwrap();
             }
             Effect::Patch { what, patch, .. }
                 if let Some(mark) = patch["metadata"]["annotations"][DATA_MARK].as_str() =>

@@ -46,6 +46,6 @@ pub fn is_tied_to((key, name): &Tie, node: &Seen<NodeFact>) -> bool {
 fn one_node(rule: &NodeSelectorRequirement) -> Option<(&String, &String)> {
     let [name] = rule.values.as_deref()? else { return None };
     let names_node =
-        matches!(rule.key.rsplit('/').next()?, "hostname" | "node" | "nodename" | "metadata.name");
+        matches!(rule.key.rsplit('/').next()?, "hostname" | "node" | "nodeid" | "nodename" | "metadata.name");
     (names_node && rule.operator == "In").then_some((&rule.key, name))
 }

@@ -85,8 +85,10 @@ pub fn blocked_drain(seen: &Observed) -> Option<String> {
     if data_volume::is_in_a_pod(seen) && seen.spec.has_budgets() {
         let (node, _) = seen.placement.hosts.iter().find(|(_, host)| host.is_cordoned)?;
         let remedy = data_volume::remedy(seen);
+        // The command needs a node for a pod.
+        let first = if seen.placement.nodes == 1 { "uncordon the node, and " } else { "" };
         return Some(format!(
-            "node {node} cannot be drained, because the database is on an emptyDir there; move it to a PVC with: {remedy}"
+            "node {node} cannot be drained, because the database is on an emptyDir there; {first}move it to a PVC with: {remedy}"
         ));
     }
     let (pod, LocalData { node, has_alternative, .. }) = draining(seen)?;
@@ -108,7 +110,9 @@ pub fn blocked_drain(seen: &Observed) -> Option<String> {
         (true, false) => "add or uncordon another node, to which etcd then moves".to_owned(),
         (false, _) if seen.spec.backup_source().is_err() => "copy the volume to another node".to_owned(),
         (false, _) => format!(
-            "take a Snapshot with `kubectl k0smotron backup -n {namespace} {name}` and restore it, which creates a new volume"
+            "{}take a Snapshot with `kubectl k0smotron backup -n {namespace} {name}` while no client writes, and restore it, \
+             which creates a new volume",
+            if seen.spec.backup.is_some() { "" } else { "set spec.backup, " }
         ),
     };
     Some(format!(

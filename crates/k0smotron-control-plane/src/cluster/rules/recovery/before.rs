@@ -28,12 +28,12 @@ pub struct HeldUpgrade {
     pub wait: Wait,
 }
 
-fn gate(seen: &Observed) -> Gate<'_> {
+pub fn gate(seen: &Observed) -> Gate<'_> {
     Gate {
         namespace: &seen.origin.namespace,
         cluster: &seen.origin.name,
         backup: seen.spec.backup.as_ref().filter(|_| seen.has_served()),
-        is_covered: seen.spec.backup_source().is_ok(),
+        is_covered: seen.spec.backup_source().is_ok() && seen.spec.shares_its_database(),
         annotations: &seen.origin.annotations,
         created: seen.created,
         conditions: &seen.status.conditions,

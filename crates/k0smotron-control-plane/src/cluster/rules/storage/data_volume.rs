@@ -1,7 +1,7 @@
 //! Which data volume a cluster gets if its spec names none (H-152), and the pod that a database on an emptyDir depends on (H-153).
 
 use api::defaults::{Backend, PersistenceType};
-use api::records::DATA_VOLUME;
+use api::records::{DATA_VOLUME, KEEPS_POD};
 
 use super::{claims, database_in_pod, loss};
 use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
@@ -27,15 +27,20 @@ pub fn fill_in(seen: &mut Observed) {
         None if seen.spec.own_data_claim().is_some() => ChosenClaim::Type,
         None => ChosenClaim::Whole,
         // Former schemas have written this value into objects and templates, from which it would come back.
-        Some(PersistenceType::EmptyDir) if seen.storage().is_in_pod() && has_claim(seen) == Some(true) => {
-            ChosenClaim::Moved
-        }
+        Some(PersistenceType::EmptyDir) if is_moved(seen) => ChosenClaim::Moved,
         Some(_) => return,
     };
     let (claim, persistence) = (seen.spec.data_claim(), seen.spec.persistence.get_or_insert_default());
     persistence.type_ = Some(PVC.to_owned());
     persistence.persistent_volume_claim.get_or_insert_default().spec = Some(claim);
     seen.choice.claim = Some(chosen);
+}
+
+/// Whether the database is on a PVC. One that has never had a volume has none.
+fn is_moved(seen: &Observed) -> bool {
+    seen.storage().is_in_pod()
+        && has_claim(seen) == Some(true)
+        && (seen.has_served() || claims::with_data(seen).any(|claim| !claims::is_unused(claim)))
 }
 
 /// What exists already. A stored spec may have no `persistence` either, so that counts first.
@@ -63,18 +68,22 @@ fn gets_claim(seen: &Observed) -> bool {
             || (is_new && !spec.mounts_the_database() && (!seen.is_disposable || is_asked_for)))
 }
 
-/// The value that [`DATA_VOLUME`] must get, if it has another one. An older manager then leaves the pod and its budget alone.
+/// The patch for the Cluster's metadata, if [`DATA_VOLUME`] or [`KEEPS_POD`] must change. With the first, an older manager leaves
+/// the pod and its budget alone.
 pub fn to_record(seen: &Observed) -> Option<serde_json::Value> {
-    let present = seen.origin.annotations.get(DATA_VOLUME).map(String::as_str);
-    let value = match seen.storage().location() {
-        Location::Claims if seen.choice.claim.is_some() || present == Some(PVC) => Some(PVC),
-        Location::Pod if (is_guarded(seen) && seen.has_served()) || seen.spec.backup.is_some() => {
-            Some(EMPTY_DIR)
+    let volume = seen.origin.annotations.get(DATA_VOLUME).map(String::as_str);
+    let keeps_pod = seen.origin.labels.get(KEEPS_POD).map(String::as_str);
+    let wanted = match seen.storage().location() {
+        Location::Claims if seen.choice.claim.is_some() || volume == Some(PVC) => (Some(PVC), None),
+        Location::Pod if is_guarded(seen) && seen.has_served() => {
+            (Some(EMPTY_DIR), seen.origin.served().map(|_| "true"))
         }
-        Location::Unknown => present,
-        _ => None,
+        Location::Pod if seen.spec.backup.is_some() => (Some(EMPTY_DIR), None),
+        Location::Unknown => (volume, keeps_pod),
+        _ => (None, None),
     };
-    (value != present).then(|| serde_json::json!({DATA_VOLUME: value}))
+    (wanted != (volume, keeps_pod))
+        .then(|| serde_json::json!({"annotations": {DATA_VOLUME: wanted.0}, "labels": {KEEPS_POD: wanted.1}}))
 }
 
 /// Whether a database that matters is on an emptyDir.

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use api::defaults::FIXED_VOLUME_SIZE;
 use jiff::Timestamp;
 
-use super::volumes::{Size, sizes};
+use super::volumes::{SIZE, Size, sizes};
 use super::{claims, space};
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{bytes, canonical};
 use crate::cluster::model::space::Usage;
@@ -26,7 +26,7 @@ const MEBIBYTE: u64 = 1 << 20;
 
 /// The size of the volumes with the database, if it exceeds the one in the spec.
 pub fn size(seen: &Observed) -> Option<String> {
-    let mut size = recorded(seen).or_else(|| bytes(initial(seen)?));
+    let mut size = recorded(seen).or_else(|| bytes(&initial(seen)?));
     if let Some(max) = maximum(seen).filter(|_| follows_claims(seen)) {
         // A request that the provider has not met can be taken back by a lower maximum.
         let requested = bound(seen).filter_map(|claim| bytes(&claim.fact.requested)).max();
@@ -36,30 +36,47 @@ pub fn size(seen: &Observed) -> Option<String> {
     size.filter(|_| size > given(seen)).map(text)
 }
 
-/// The size that new volumes get because they could never grow, until it is recorded.
-pub fn initial(seen: &Observed) -> Option<&'static str> {
-    (seen.choice.cannot_expand && lacks_size(seen)).then_some(FIXED_VOLUME_SIZE)
+/// The size that the manager chooses, until it is recorded: that of the volumes which exist, or a larger one for new volumes that
+/// could never grow. `kubectl replace` removes the record, and a cluster on kept PVCs has none.
+pub fn initial(seen: &Observed) -> Option<String> {
+    if !is_open(seen) {
+        return None;
+    }
+    let of_template =
+        |set: &Seen<SetFact>| bytes(set.fact.claim_templates().first()?.pointer(SIZE)?.as_str()?);
+    let existing =
+        set(seen).map_or_else(|| reached(seen), of_template).filter(|size| Some(*size) > given(seen));
+    existing
+        .map(text)
+        .or_else(|| (seen.choice.cannot_expand && lacks_size(seen)).then(|| FIXED_VOLUME_SIZE.to_owned()))
+}
+
+/// Whether neither the spec nor the record has a size.
+fn is_open(seen: &Observed) -> bool {
+    let is_unset = if seen.storage().runs_etcd() {
+        seen.spec.own_etcd_volume_size().is_none()
+    } else {
+        matches!(seen.choice.claim, Some(ChosenClaim::Whole | ChosenClaim::Moved))
+    };
+    is_unset && recorded(seen).is_none()
 }
 
 /// Whether the volumes with the database are yet to be created, and their size is up to the manager.
 pub fn lacks_size(seen: &Observed) -> bool {
-    let is_unset = if seen.storage().runs_etcd() {
-        seen.spec.own_etcd_volume_size().is_none()
-    } else {
-        seen.choice.claim == Some(ChosenClaim::Whole)
-    };
-    is_unset
+    is_open(seen)
         && !seen.is_disposable
         && seen.is_new()
         && seen.sets().next().is_none()
-        && recorded(seen).is_none()
         && maximum(seen) >= bytes(FIXED_VOLUME_SIZE)
 }
 
-/// Whether larger PVCs count as a step that has begun. Without a `maxSize` they do only while the database needs space, because
-/// a user may have enlarged them, or taken a size back.
+/// Whether larger PVCs count as a step that has begun. Without a `maxSize` they do only while the database needs more than the
+/// size in the spec, because a user may have enlarged them, or taken a size back.
 fn follows_claims(seen: &Observed) -> bool {
-    seen.spec.own_max_volume_size().is_some() || content(seen).is_some()
+    let has_outgrown = |usage: Usage| Some(space::volume_for(seen, usage.size)) > given(seen);
+    seen.spec.own_max_volume_size().is_some()
+        || content(seen).is_some()
+        || seen.space.usage.is_some_and(has_outgrown)
 }
 
 /// Whether nobody has asked for this growth, and the database can do without it for now. Then it is no reason for a restart, and
@@ -128,8 +145,7 @@ fn step(seen: &Observed, size: u64) -> Option<u64> {
 
 /// The size of the data, if it may need larger volumes. Before there are any, that is the Snapshot to start from.
 fn content(seen: &Observed) -> Option<u64> {
-    let set = if seen.storage().runs_etcd() { Set::Etcd } else { Set::ControlPlane };
-    if set.of(seen).is_none() {
+    if set(seen).is_none() {
         let begun = seen.data_record().and_then(|record| record.snapshot.as_deref());
         let named = begun.or(seen.saved_as()).or(seen.spec.snapshot_to_restore());
         let snapshot = named.filter(|_| smallest(seen).is_none())?;
@@ -137,7 +153,7 @@ fn content(seen: &Observed) -> Option<u64> {
     }
     let usage = seen.space.usage.filter(|it| !it.is_limited_by_quota)?;
     // A volume cannot shrink again, so it does not grow for space that a defragmentation gives back.
-    let is_defragmented = set == Set::Etcd && space::is_fitted(seen);
+    let is_defragmented = seen.storage().runs_etcd() && space::is_fitted(seen);
     let content = usage.size.saturating_sub(if is_defragmented { usage.free } else { 0 });
     // Many provisioners ignore the requested size, and then there is more space than that suggests.
     (content > usage.limit / 2).then_some(content)
@@ -145,9 +161,7 @@ fn content(seen: &Observed) -> Option<u64> {
 
 fn maximum(seen: &Observed) -> Option<u64> {
     // Pods of the Go implementation restart for larger volumes, which the default is worth only near the limit.
-    let set = if seen.storage().runs_etcd() { &seen.etcd } else { &seen.control_plane };
-    let waits =
-        set.as_ref().is_some_and(go_template::is_in) && !seen.space.usage.is_some_and(Usage::is_tight);
+    let waits = set(seen).is_some_and(go_template::is_in) && !seen.space.usage.is_some_and(Usage::is_tight);
     bytes(if waits { seen.spec.own_max_volume_size() } else { seen.spec.max_volume_size() }?.1)
 }
 
@@ -185,10 +199,14 @@ fn smallest(seen: &Observed) -> Option<u64> {
 }
 
 fn bound(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let set = if seen.storage().runs_etcd() { &seen.etcd } else { &seen.control_plane };
-    let is_own = move |claim| set.as_ref().is_none_or(|set| !claims::is_stranger(seen, set, claim));
+    let is_own = move |claim| set(seen).is_none_or(|set| !claims::is_stranger(seen, set, claim));
     claims::with_data(seen)
         .filter(move |claim| claim.fact.phase == "Bound" && !claim.deleting && is_own(*claim))
+}
+
+/// The StatefulSet with the database.
+fn set(seen: &Observed) -> Option<&Seen<SetFact>> {
+    if seen.storage().runs_etcd() { seen.etcd.as_ref() } else { seen.control_plane.as_ref() }
 }
 
 fn text(size: u64) -> String {

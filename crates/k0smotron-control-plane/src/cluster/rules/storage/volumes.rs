@@ -20,7 +20,7 @@ use crate::cluster::objects::{control_plane, etcd, nats};
 use crate::cluster::rules::from_go::go_template;
 
 /// Where a claim template has its size.
-const SIZE: &str = "/spec/resources/requests/storage";
+pub(super) const SIZE: &str = "/spec/resources/requests/storage";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
 const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 

@@ -28,6 +28,7 @@ const ADVICE: &[(&str, Advice)] = &[
     ("NodeDown", Advice::Do(Event::NodesUp)),
     ("NodesDown", Advice::Do(Event::NodesUp)),
     ("untolerated taint", Advice::Do(Event::NodesUp)),
+    ("k0smotron persist", Advice::Do(Event::Persist)),
     ("VolumesDeleted", Advice::RescueVolumes),
     ("until this is corrected", Advice::CorrectSpec),
     ("does not move; correct the spec", Advice::CorrectSpec),

@@ -35,6 +35,7 @@ pub enum Bug {
     IsolatesNoMember,
     TakesNoSnapshotBefore,
     OverlooksKeptCas,
+    AdmitsAnySuccessor,
 }
 
 impl Bug {

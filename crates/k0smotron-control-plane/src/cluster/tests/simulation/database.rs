@@ -53,7 +53,7 @@ impl World {
     }
 
     pub fn volume_of(&self, member: &Member) -> Option<&Volume> {
-        self.volumes.get(&self.claim_of(&member.name)?.uid).filter(|volume| volume.member == member.id)
+        self.volumes.get(self.disk_of(&member.name)?).filter(|volume| volume.member == member.id)
     }
 
     pub fn runs(&self, pod: &Seen<PodFact>) -> bool {
@@ -90,8 +90,7 @@ impl World {
         change(&mut data);
         for index in 0..self.etcd.members.len() {
             let Some(pod) = self.pod_of(&self.etcd.members[index]) else { continue };
-            let (quota, uid) =
-                (self.processes[&pod.uid].quota, self.claim_of(&pod.name).unwrap().uid.clone());
+            let (quota, uid) = (self.processes[&pod.uid].quota, self.disk_of(&pod.name).unwrap().clone());
             let volume = self.volumes.get_mut(&uid).unwrap();
             (volume.file_size, volume.data) =
                 (volume.file_size.max(data.objects + data.history), data.clone());
@@ -160,7 +159,7 @@ impl World {
         if self.is_isolated(&pod.name) {
             return;
         }
-        let claim = self.claim_of(&pod.name).unwrap().uid.clone();
+        let claim = self.disk_of(&pod.name).unwrap().clone();
         if !self.volumes.contains_key(&claim) {
             let record =
                 self.api.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));

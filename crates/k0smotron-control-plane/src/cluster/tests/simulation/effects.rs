@@ -149,7 +149,10 @@ impl World {
                     secret.owners = owners;
                 }
             }
-            "Cluster" => merge(&mut api.origin.annotations, &metadata["annotations"]),
+            "Cluster" => {
+                merge(&mut api.origin.annotations, &metadata["annotations"]);
+                merge(&mut api.origin.labels, &metadata["labels"]);
+            }
             "Snapshot" => {
                 let snapshot = api.recovery.snapshots.get_mut(&what.name).unwrap();
                 merge(snapshot.annotations_mut(), &metadata["annotations"]);

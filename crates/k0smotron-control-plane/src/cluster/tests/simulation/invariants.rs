@@ -36,7 +36,8 @@ impl World {
             !pod.deleting && set.is_none_or(|set| pod.ordinal() < Some(set.fact.replicas))
         };
         let is_durable = |it: &Member| {
-            self.volume_of(it).and(self.claim_of(&it.name)).is_some_and(|claim| !claim.deleting)
+            let claim = self.volume_of(it).and(self.claim_of(&it.name));
+            claim.is_some_and(|claim| !claim.deleting && Some(&claim.uid) == self.disk_of(&it.name))
         };
         let is_held =
             |it: &Member| pods.iter().any(|pod| pod.name == it.name && pod.fact.node.is_some() && stays(pod));

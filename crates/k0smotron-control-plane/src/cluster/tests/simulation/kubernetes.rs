@@ -212,14 +212,17 @@ impl World {
 
     fn create_pod(&mut self, set: &Seen<SetFact>, template: &Value, ordinal: i32) -> bool {
         let (name, spec) = (format!("{}-{ordinal}", set.name), &template["spec"]);
-        if !self.provide_claim(set, &name) || self.refusal(memory(spec)).is_some() {
+        if !self.provide_claim(set, &name)
+            || self.refusal(memory(spec)).is_some()
+            || self.refuses_a_successor()
+        {
             return false;
         }
         let fact = PodFact {
             revision: set.fact.update_revision.clone(),
             image: set.fact.image().unwrap(),
             config: config_secret(spec),
-            has_claim: self.claim_of(&name).is_some(),
+            has_claim: !set.fact.claim_templates().is_empty(),
             ..PodFact::default()
         };
         let mut pod = self.new_object(name, fact);
@@ -296,7 +299,7 @@ impl World {
             return;
         }
         pod.fact.ip = Some(pod.uid.clone());
-        let claim = self.claim_of(&pod.name);
+        let claim = self.claim_of(&pod.name).filter(|_| pod.fact.has_claim);
         let lacks_data = !self.has_etcd() && claim.is_some_and(|it| !self.volumes.contains_key(&it.uid));
         if pod.fact.image.contains(TYPO) {
             pod.fact.problem = Some("ErrImagePull".into());

@@ -22,7 +22,7 @@ use crate::cluster::rules::etcd::questions::{self, Turns};
 use crate::cluster::rules::pods::missing;
 use crate::cluster::rules::recovery::{before, request};
 use crate::cluster::rules::spec::{accepted, followed, preview, validation};
-use crate::cluster::rules::storage::replacement;
+use crate::cluster::rules::storage::{data_volume, replacement};
 use crate::cluster::situation::Situation;
 
 /// All that a killed manager forgets.
@@ -191,6 +191,7 @@ impl World {
     }
 
     fn choose_spec(&mut self, seen: &mut Observed) {
+        data_volume::fill_in(seen);
         let Some(recorded) = self.accepted_spec.clone().filter(|_| !accepted::is_recorded(seen)) else {
             return;
         };
@@ -200,6 +201,7 @@ impl World {
         let (_, errors, retry) = self.manager.trial.insert(trial);
         if !errors.is_empty() {
             (seen.spec, seen.followed) = followed::last_valid(seen, recorded, errors.clone(), Some(*retry));
+            data_volume::fill_in(seen);
         }
     }
 

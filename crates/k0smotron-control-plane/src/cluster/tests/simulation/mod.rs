@@ -10,6 +10,7 @@
 //! 7. A cluster that is created again on its kept PVCs has its data and its CAs, and an empty one has none of them.
 //! 8. With `spec.backup.before`, no minor upgrade and no deletion begins without its Snapshot.
 //! 9. The keyring reads every volume, however old its data is.
+//! 10. A database on an emptyDir keeps its pod until it is moved, and no empty one follows it.
 
 mod advice;
 mod before;
@@ -19,6 +20,7 @@ mod controller_manager;
 mod database;
 mod drain;
 mod effects;
+mod empty_dir;
 mod healthy;
 mod invariants;
 mod keys;
@@ -97,6 +99,10 @@ fn run(story: &Story, bug: Option<Bug>, is_traced: bool) -> World {
         let all = world.unfinished();
         world.overlaps.extend(all.iter().flat_map(|one| all.iter().map(|other| (*one, *other))));
         world.pass(*pause);
+    }
+    if story.shape == empty_dir::SHAPE {
+        world.leave_the_empty_dir();
+        return world;
     }
     if story.seed % 16 == 15 {
         world.delete_and_create_again();

@@ -27,7 +27,7 @@ pub enum Budget {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shape {
     pub replicas: i32,
-    /// Zero means sqlite on a PVC.
+    /// Zero means sqlite on a PVC, and less than that on an emptyDir.
     pub members: i32,
 }
 
@@ -91,6 +91,12 @@ pub enum Event {
     NodesUp,
     /// The node of the first member is drained and replaced, together with its volumes.
     Drain,
+    /// `kubectl k0smotron persist`.
+    Persist,
+    /// The manifest is applied without `persistence`.
+    LeaveOutPersistence,
+    /// The first pod is deleted while no manager runs.
+    DeletePodUnseen,
     /// The quota falls below what the pods use, until the faults end.
     LowerQuota,
     /// Jobs fail for so many seconds.
@@ -167,6 +173,9 @@ impl Story {
         }
         super::restricted::add_to(seed, &mut events);
         super::drain::add_to(seed, members, &mut events);
+        if members == 0 && seed % 3 == 2 && !super::REGRESSIONS.contains(&seed) {
+            return super::empty_dir::story(seed);
+        }
         Self { seed, shape: Shape { replicas, members }, budget, events }
     }
 

@@ -24,7 +24,7 @@ pub struct User {
     pub spec: Value,
     /// The version before one that skips a minor version.
     right_version: Option<Value>,
-    image: Option<&'static str>,
+    pub image: Option<&'static str>,
     pub etcd_image: Option<&'static str>,
     lost_ca: Option<Seen<SecretFact>>,
     pub volume_growths: u64,
@@ -188,6 +188,9 @@ impl World {
                 self.changed();
             }
             Event::Drain => self.drain(),
+            Event::Persist => self.persist(),
+            Event::LeaveOutPersistence => self.edit(&json!({"persistence": null})),
+            Event::DeletePodUnseen => self.delete_pod_unseen(),
             Event::LowerQuota => self.lowered_quota = Some(self.used_memory().saturating_sub(1)),
             Event::BucketOutage(seconds) => self.bucket.outage_ends = self.after(seconds),
             Event::KillManager(writes) => self.manager.life = Some(writes),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use api::HostedControlPlaneSpec;
+use api::defaults::Backend;
 use jiff::{SignedDuration, Timestamp};
 use pki::Keyring;
 use serde_json::{Value, json};
@@ -38,7 +39,7 @@ pub struct World {
     pub applied: BTreeMap<(String, String), Value>,
     /// By the uid of their pod.
     pub processes: BTreeMap<String, Process>,
-    /// By the uid of their PVC.
+    /// By [`World::disk_of`].
     pub volumes: BTreeMap<String, Volume>,
     /// The PVCs in the management cluster that a move has left.
     pub left_behind: Vec<Seen<ClaimFact>>,
@@ -86,6 +87,8 @@ impl World {
         world.edit(&if members > 0 {
             let resources = json!({"requests": {"memory": "128Mi"}});
             json!({"storage": {"etcd": {"replicas": members, "scaleDownDelaySeconds": 0, "resources": resources}}})
+        } else if members < 0 {
+            json!({"storage": {"type": "kine"}, "persistence": {"type": "emptyDir"}, "backup": null})
         } else {
             let spec = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
             json!({"storage": {"type": "kine"}, "persistence": {"type": "pvc", "persistentVolumeClaim": {"spec": spec}}})
@@ -95,7 +98,9 @@ impl World {
         world.api.created = Some(world.api.now);
         world.api.recovery.unmovable = Some(Vec::new());
         world.pass(120);
-        world.happens(Event::Snapshot);
+        if members >= 0 {
+            world.happens(Event::Snapshot);
+        }
         world.pass(120);
         assert_eq!((world.unfinished(), &world.violation), (Vec::new(), &None), "{}", world.describe());
         world
@@ -157,8 +162,14 @@ impl World {
         self.api.claims.iter().find(|claim| claim.name.ends_with(pod))
     }
 
+    /// The uid of the PVC with the database of a pod, or that of the pod if it has an emptyDir instead.
+    pub fn disk_of(&self, pod: &str) -> Option<&String> {
+        let on_empty_dir = self.database().1.iter().find(|it| it.name == pod && !it.fact.has_claim);
+        on_empty_dir.map(|it| &it.uid).or_else(|| Some(&self.claim_of(pod)?.uid))
+    }
+
     pub fn has_etcd(&self) -> bool {
-        self.api.spec.persistence.is_none()
+        self.api.spec.backend() == Backend::Members
     }
 
     /// The StatefulSet and the pods that hold the database.
