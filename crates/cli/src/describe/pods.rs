@@ -11,6 +11,7 @@ use super::why::Finding;
 use crate::object::{condition, containers, is_deleting, is_true, items, own_container, text};
 
 const NO_VOLUME: &str = "Create the StorageClass of this PVC, or repair its provisioner.";
+const WOULD_START_EMPTY: &str = "End the pause, or start the manager. It then says how to go on.";
 
 pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
     let pods = gathered.of_kind("Pod").map(|pod| {
@@ -30,8 +31,11 @@ pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
         let count = |part: &str| set[part]["replicas"].as_i64().unwrap_or(0);
         let refusal =
             last_event(gathered, set, &["FailedCreate"]).filter(|_| count("status") < count("spec"))?;
-        let finding =
+        let mut finding =
             Finding::new(reasons::NOT_CREATED, text(refusal, "/message"), &refusal["firstTimestamp"]);
+        if finding.why.contains("'k0smotron-keeps-pod") {
+            finding.remedy = WOULD_START_EMPTY;
+        }
         Some(Part::leaf(set, format!("{} of {} pods", count("status"), count("spec")), Some(finding)))
     });
     pods.chain(without_pods)

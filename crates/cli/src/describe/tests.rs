@@ -120,6 +120,16 @@ fn a_pod_that_a_quota_forbids_is_explained_by_the_event_of_its_stateful_set() {
 }
 
 #[test]
+fn h153_nobody_is_told_to_allow_a_pod_that_would_start_empty() {
+    let set = object("apps/v1", "StatefulSet", "kmc-shop", &[], json!({"spec": {"replicas": 1}}));
+    let message =
+        "ValidatingAdmissionPolicy 'k0smotron-keeps-pod' with binding 'k0smotron-keeps-pod' denied request";
+    let event = json!({"kind": "Event", "involvedObject": {"uid": "kmc-shop"}, "reason": "FailedCreate", "message": message});
+    let text = shown(&Gathered { others: vec![set, event], ..without_room() });
+    assert!(text.contains("End the pause") && !text.contains("Allow the pod"), "{text}");
+}
+
+#[test]
 fn of_many_machines_the_broken_one_is_shown_with_its_host_and_without_control_characters() {
     let of_set = |name: &str| {
         json!({

@@ -73,8 +73,11 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     trial.with_context(|| format!("StatefulSet {} has to be replaced, but cannot be deleted", name(&set)))?;
     let claim = host.get(&kind::<PersistentVolumeClaim>(), &claim_name).await?;
     let pod = host.get(&pods, &format!("{}-0", name(&set))).await?.filter(|it| !is_deleting(it));
+    let signals = &mut Signals::listen()?;
     match &pod {
-        Some(pod) => fill(host, &cluster, pod, claim.ok_or(claim_name.as_str()), options.timeout).await?,
+        Some(pod) => {
+            fill(host, &cluster, pod, claim.ok_or(claim_name.as_str()), options.timeout, signals).await?
+        }
         // The pod has ended since an earlier run was interrupted.
         None if claim.is_some_and(|it| label(&it, CLUSTER_UID) == Some(uid(&cluster))) => {
             output::note(
@@ -107,8 +110,12 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         let state = state.context("somebody has deleted the cluster")?;
         Ok((served_by(&state) != served_by(&cluster) && is_true(&state, available::TYPE)).then_some(()))
     };
-    let started = timeout(options.timeout, management.watch(&kind::<HostedCluster>(), &cluster, look)).await;
-    started.ok().with_context(|| {
+    let clusters = kind::<HostedCluster>();
+    let started = tokio::select! {
+        started = timeout(options.timeout, management.watch(&clusters, &cluster, look)) => started.ok(),
+        _ = signals.next() => None,
+    };
+    started.with_context(|| {
         let describe = management.command("describe", name(&cluster));
         format!("the database is on PVC {claim_name}, but the API is not back yet; see `{describe}`")
     })??;
@@ -150,6 +157,7 @@ async fn fill(
     pod: &Value,
     claim: Result<Value, &str>,
     patience: Duration,
+    signals: &mut Signals,
 ) -> Result<()> {
     let (claims, pods) = (kind::<PersistentVolumeClaim>(), kind::<Pod>());
     let database = copy::find(management, pod).await?;
@@ -166,7 +174,6 @@ async fn fill(
         patch(management, &claims, &claim, json!({"metadata": {"labels": labels}})).await
     };
     set_labels(Value::Null).await?;
-    let mut signals = Signals::listen()?;
     let receiver = create(management, &pods, objects::receiver(&claim, pod)).await?;
     let steps = async {
         output::note(&format!("Waiting for PVC {}", name(&claim)));

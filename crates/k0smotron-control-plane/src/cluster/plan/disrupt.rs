@@ -1,5 +1,6 @@
 //! The only module that ends pods, lowers replicas, removes members or deletes PVCs. Each of these takes a [`Permit`].
 
+use api::records::KEEPS_POD;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::Resource;
@@ -67,7 +68,12 @@ pub fn declare_set(
     if go_template::stays(template) {
         return from_go::resize(seen, live?, replicas.max(least));
     }
-    Some(Effect::apply(volumes::stateful_set(seen, wanted, part, replicas.max(least), template)))
+    let mut object = volumes::stateful_set(seen, wanted, part, replicas.max(least), template);
+    // `persist` deletes this one while the reconcile waits for the API. Without a uid, the apply would bring the emptyDir back.
+    if seen.origin.labels.contains_key(KEEPS_POD) {
+        object.metadata.uid = live.map(|set| set.uid.clone());
+    }
+    Some(Effect::apply(object))
 }
 
 /// Deletes the pods that their StatefulSet fails to remove.

@@ -40,7 +40,12 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     let etcd = situation.membership.as_ref().map(|membership| super::etcd::healthy(situation, membership));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
     let loss = situation.loss.map(|loss| {
-        Condition::new(reconciled::TYPE, false, reconciled::DATA_MISSING, loss.message(&situation.wanted))
+        Condition::new(
+            reconciled::TYPE,
+            false,
+            reconciled::DATA_MISSING,
+            loss.message(situation.seen, &situation.wanted),
+        )
     });
     // A lost quorum does not count, because members on a node that has stopped reporting may still serve.
     let outage = etcd.iter().filter(|it| it.reason == etcd_healthy::POD_REFUSED);

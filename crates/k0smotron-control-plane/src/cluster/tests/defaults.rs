@@ -124,7 +124,9 @@ fn h153_the_successor_of_a_lost_pod_is_stopped() {
     let stop = effects(&plan(&seen));
     assert!(stop[0].contains(r#""replicas": Number(0)"#), "{stop:?}");
     assert_eq!(condition(&seen, "Available").0, reconciled::DATA_MISSING.name);
-    assert_ne!(plan(&Observed { is_disposable: true, ..seen }).step, "DataMissing");
+    assert_ne!(plan(&Observed { is_disposable: true, ..seen.clone() }).step, "DataMissing");
+    let advises_the_copy = |seen: &Observed| condition(seen, "Available").1.contains("k0smotron persist");
+    assert!(!advises_the_copy(&seen) && advises_the_copy(&with_claim(seen, "kmc-one-kmc-one-0", "4Gi")));
 }
 
 #[test]

@@ -98,7 +98,7 @@ pub fn is_accepted(origin: &Origin) -> bool {
 
 impl Loss {
     /// What is missing, and the ways out.
-    pub fn message(self, wanted: &Wanted<'_>) -> String {
+    pub fn message(self, seen: &Observed, wanted: &Wanted<'_>) -> String {
         let Origin { name, uid, .. } = &wanted.origin;
         let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
@@ -106,6 +106,12 @@ impl Loss {
                 "its PVCs, such as {}, no longer exist or were recreated; restore all of them (with the \
                  labels app=k0smotron cluster={name} component={component} {CLUSTER_UID}={uid})",
                 claims::first_with_data(wanted)
+            ),
+            Self::Pod if claims::with_data(seen).any(|it| seen.origin.has_labelled(it)) => &format!(
+                "its database was on the emptyDir of a pod that no longer exists, but PVC {} has the copy of an unfinished \
+                 move; start on that with: {}",
+                claims::first_with_data(wanted),
+                data_volume::remedy(seen)
             ),
             Self::Pod => "its database was on the emptyDir of a pod that no longer exists",
             Self::Database => {

@@ -106,6 +106,9 @@ impl World {
         }
         let (api, version) = (&mut self.api, self.last_change.to_string());
         match kind(object) {
+            "StatefulSet" if object.metadata.uid.is_some() && api.sets().all(|it| it.name != name) => {
+                return false;
+            }
             "StatefulSet" => {
                 let mut set = named(api, &name, facts::set(object.clone()).unwrap());
                 let slot = if name.ends_with("-etcd") { &mut api.etcd } else { &mut api.control_plane };

@@ -2,6 +2,7 @@
 
 use api::defaults::FIXED_VOLUME_SIZE;
 use api::records::{CLUSTER_UID, KEEPS_POD};
+use reconcile::Effect;
 use serde_json::json;
 
 use super::bugs::Bug;
@@ -77,7 +78,13 @@ impl World {
         }
         // Its record of the last good image goes too, so from now on a correction names the image.
         self.user.image = Some("mirror.test/k0s");
+        // A reconcile has waited for the API of the stopped kine, and writes only after the deletion.
+        let (seen, late) = self.plan(false);
         self.delete_set("kmc-one");
+        for effect in late.all_effects().filter(|it| matches!(it, Effect::Apply(_)) && !late.disruptive) {
+            self.carry_out(effect, &seen);
+        }
+        self.require(self.api.control_plane.is_none(), "a late write brings the emptyDir back");
     }
 
     /// Invariant 10. A database that still exists reaches a PVC by the command alone, and then the waiting changes finish.

@@ -102,7 +102,7 @@ impl World {
         has_written
     }
 
-    fn plan(&mut self, is_live: bool) -> (Observed, ClusterPlan) {
+    pub fn plan(&mut self, is_live: bool) -> (Observed, ClusterPlan) {
         let mut seen = self.observe(is_live);
         self.bug.inspect(|bug| bug.distort(&mut seen));
         let mut next = plan(&seen);
