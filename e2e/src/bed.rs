@@ -81,9 +81,14 @@ pub async fn install(cluster: &Cluster, manager: &Path, progress: &Progress) -> 
 
 /// Upgrades our providers with clusterctl, to the same manager under the next version number.
 pub fn upgrade(cluster: &Cluster) -> Result<()> {
+    switch_to(cluster, &repo::manager()?, 1)
+}
+
+/// The same with any manager whose image is imported, under a version that is so many patch releases ahead.
+pub fn switch_to(cluster: &Cluster, manager: &Path, ahead: u32) -> Result<()> {
     let (series, patch) = release::TAG.rsplit_once('.').context("no version")?;
-    let next = format!("{series}.{}", patch.parse::<u32>()? + 1);
-    cluster_api::upgrade(cluster, &cluster_api::our_providers(cluster, &repo::manager()?, &next)?)
+    let next = format!("{series}.{}", patch.parse::<u32>()? + ahead);
+    cluster_api::upgrade(cluster, &cluster_api::our_providers(cluster, manager, &next)?)
 }
 
 /// Writes the installation file of this bundle, and imports its image.

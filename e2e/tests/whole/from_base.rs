@@ -1,5 +1,7 @@
 //! The upgrade by clusterctl from a release in `e2e/upgrade-from`, with pods and hosts (H-28, R-2).
 
+use std::path::PathBuf;
+
 use anyhow::{Context as _, Result, ensure};
 use e2e::bed::{self, NAMESPACE};
 use e2e::progress::Progress;
@@ -12,11 +14,14 @@ use crate::{Hosted, template, warnings};
 pub const NAME: &str = "from-base";
 const JOINING: &str = "joining";
 
+pub fn manager() -> Result<PathBuf> {
+    let base = std::env::var_os("K0SMOTRON_MANAGER_BASE");
+    Ok(base.context("set K0SMOTRON_MANAGER_BASE, or run hack/test upgrade_whole")?.into())
+}
+
 /// Installs the providers with the base manager.
 pub async fn install(cluster: &Cluster, progress: &Progress) -> Result<()> {
-    let base = std::env::var_os("K0SMOTRON_MANAGER_BASE")
-        .context("set K0SMOTRON_MANAGER_BASE, or run hack/test upgrade_whole")?;
-    bed::install(cluster, base.as_ref(), progress).await
+    bed::install(cluster, &manager()?, progress).await
 }
 
 pub async fn pods_and_hosts_outlive_the_upgrade(run: &TestRun) -> Result<()> {

@@ -3,6 +3,7 @@
 mod backups;
 mod mistakes;
 mod nodes;
+mod rollback;
 mod sqlite;
 mod uninstall;
 
@@ -19,7 +20,8 @@ use crate::support::{CAPI_CLUSTER, TIMEOUT, TestRun, hosted, scenario};
 
 pub const NAME: &str = "defaults-hosted";
 /// `stored` upgrades the managers, so it comes first. After `nodes`, this computer gets no new pods.
-const STEPS: [&str; 7] = ["stored", "sqlite", "fill", "backups", "mistakes", "uninstall", "nodes"];
+const STEPS: [&str; 8] =
+    ["stored", "rollback", "sqlite", "fill", "backups", "mistakes", "uninstall", "nodes"];
 
 /// Whether the providers of the last release are installed first.
 pub fn begins_with_the_base() -> bool {
@@ -31,6 +33,7 @@ pub async fn keep_the_data(shared: &TestRun) -> Result<()> {
     for step in super::selected(&STEPS)? {
         let story = async |Subject { run, .. }: &Subject| match step {
             "stored" => Box::pin(sqlite::stored_ones_stay_until_they_are_moved(run)).await,
+            "rollback" => Box::pin(rollback::loses_nothing(run)).await,
             "sqlite" => Box::pin(sqlite::a_new_one_outlives_its_pods(run)).await,
             "fill" => Box::pin(etcd_takes_600_mebibytes(run)).await,
             "backups" => Box::pin(backups::need_only_a_bucket_and_a_key(run)).await,

@@ -16,6 +16,8 @@ use crate::support::lived_in::{Census, WRITES};
 use crate::support::{CLUSTER, POD, PlugIn, TestRun, eventually, hosted_ready, settle, workload_client};
 use crate::warnings;
 
+const PAUSED: &str = "cluster.x-k8s.io/paused";
+
 /// The writer's objects, and the policy for autopilot that the manager's upgrade brings.
 const ADDED: [&str; 3] = [
     WRITES,
@@ -90,6 +92,7 @@ pub async fn a_new_one_outlives_its_pods(run: &TestRun) -> Result<()> {
     cluster["spec"]["version"] = json!(next);
     send(run, &["replace"], &cluster).await?;
     has_version(run, NAME, &next).await?;
+    run.until_true(CLUSTER, NAME, "Reconciled").await?;
     has_only_upgraded(&census, "an upgrade").await?;
     is_drained(run, NAME, &census).await?;
     let former = pod(run, NAME).await?["metadata"]["uid"].take();
@@ -159,6 +162,9 @@ pub async fn stored_ones_stay_until_they_are_moved(run: &TestRun) -> Result<()> 
         run.log(&format!(
             "{name} is on a PVC with all {count} acknowledged writes, after a gap of {gap:.0} s"
         ));
+        send(run, &["replace"], &cluster).await?;
+        settle(run, &[]).await?;
+        run.until_true(CLUSTER, name, "Reconciled").await?;
         has_only_upgraded(&census, "the move to a PVC").await?;
         is_drained(run, name, &census).await?;
         run.delete(CLUSTER, name).await?;
@@ -168,14 +174,15 @@ pub async fn stored_ones_stay_until_they_are_moved(run: &TestRun) -> Result<()> 
 
 async fn a_lost_pod_has_no_empty_successor(run: &TestRun, name: &str) -> Result<()> {
     let set = format!("kmc-{name}");
-    run.start_deletion(POD, &format!("{set}-0")).await?;
-    let message = run.until_condition(CLUSTER, name, "Available", "DataMissing", &["emptyDir"]).await?;
-    run.until_deleted(POD, &format!("{set}-0")).await?;
+    // During a pause no manager could stop the successor.
+    run.annotate(CLUSTER, name, PAUSED, "true").await?;
+    run.until_true(CLUSTER, name, "Paused").await?;
+    run.delete(POD, &format!("{set}-0")).await?;
     tokio::time::sleep(Duration::from_secs(10)).await;
-    ensure!(
-        run.get(STATEFUL_SET, &set).await?["spec"]["replicas"] == 0,
-        "the cluster starts again by itself"
-    );
+    ensure!(pod(run, name).await?.is_null(), "the cluster starts again by itself");
+    run.patch(CLUSTER, name, json!({"metadata": {"annotations": {PAUSED: null}}})).await?;
+    let message = run.until_condition(CLUSTER, name, "Available", "DataMissing", &["emptyDir"]).await?;
+    run.until(STATEFUL_SET, &set, "it is stopped", |it| it["spec"]["replicas"] == 0).await?;
     let consent = message.rsplit('=').next().context("the message has no command")?;
     run.annotate(CLUSTER, name, "k0smotron.io/start-empty", consent).await?;
     hosted_ready(run, name, 1, 0).await?;
