@@ -76,7 +76,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     let signals = &mut Signals::listen()?;
     match &pod {
         Some(pod) => {
-            fill(host, &cluster, pod, claim.ok_or(claim_name.as_str()), options.timeout, signals).await?
+            fill(host, &cluster, pod, claim.ok_or(claim_name.as_str()), options.timeout, signals).await?;
         }
         // The pod has ended since an earlier run was interrupted.
         None if claim.is_some_and(|it| label(&it, CLUSTER_UID) == Some(uid(&cluster))) => {

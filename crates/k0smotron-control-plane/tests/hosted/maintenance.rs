@@ -244,3 +244,15 @@ async fn a_cluster_is_maintained_while_its_spec_would_leave_the_database_in_its_
     ensure!(json!(world.api::<StatefulSet>().get("kmc-one").await?.spec)["replicas"] == 1);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h158_a_new_cluster_starts_only_when_its_data_source_keeps_the_database() -> Result<()> {
+    let world = World::new().await?;
+    let _manager = world.manager(&FaultHandle::new())?;
+    let storage = |source: &str| json!({"storage": {"type": "kine", "kine": {"dataSourceURL": source}}});
+    world.create("one", storage("nats://nats.test:4222")).await?;
+    reports(&world, "noEmbed").await?;
+    ensure!(world.api::<StatefulSet>().get_opt("kmc-one").await?.is_none());
+    world.patch("one", json!({"spec": storage("nats://nats.test:4222?noEmbed")})).await?;
+    world.until("one", "available", available).await.map(drop)
+}

@@ -10,7 +10,7 @@ use super::Reader;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
-use crate::cluster::rules::storage::prefixes;
+use crate::cluster::rules::storage::{database_in_pod, prefixes};
 
 /// The key with the data source in the Secret of the user.
 const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
@@ -25,6 +25,21 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
 }
 
 impl Reader<'_> {
+    /// Refuses a new cluster whose data source would lose the database. The observation has only its digest.
+    pub(super) async fn check_place(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
+        if database_in_pod::must_be_on_a_volume(seen)
+            && let Ok(Some(Credentials::DataSource(source))) =
+                read_credentials(client, namespace, &seen.spec).await?
+            && let Some(error) = database_in_pod::outside_the_volumes(seen, &source)
+        {
+            seen.errors.push(error);
+            // Its Secret may lack the label by which Secrets are watched.
+            seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
+        }
+        Ok(())
+    }
+
     /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
     pub(super) fn check_prefix(&self, seen: &mut Observed) {
         if seen.storage().external_etcd().is_none() || seen.has_run() {

@@ -28,6 +28,7 @@ impl Reader<'_> {
             seen.source = read_source(client, namespace, &seen.spec).await?;
         }
         data_volume::fill_in(seen);
+        self.check_place(seen).await?;
         self.read_namespace(seen).await?;
         if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
             return Ok(());

@@ -8,11 +8,13 @@ use snapshot_access::before::Occasion;
 use super::world::{self, after, applied, effects, exposed, named, running, with_keys, with_spec};
 use crate::cluster::model::facts::{ClaimFact, NodeFact, Seen};
 use crate::cluster::model::placement::{Host, LocalData};
+use crate::cluster::model::storage::{Credentials, Source};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::nodes::local_volumes;
 use crate::cluster::rules::recovery::before;
 use crate::cluster::rules::storage::data_volume::fill_in;
+use crate::cluster::rules::storage::database_in_pod;
 use crate::cluster::rules::storage::loss::START_EMPTY;
 use crate::cluster::rules::storage::self_growth::GROWN_SIZE;
 
@@ -313,4 +315,29 @@ fn h158_a_data_source_without_kine_is_refused_only_at_the_creation() {
     let (reason, message) = condition(&new(SPEC), reconciled::TYPE);
     assert!(reason == "InvalidSpec" && message.contains("storage.type kine"), "{message}");
     assert_eq!(condition(&following(world::serving("replicas: 1"), SPEC), reconciled::TYPE).0, "Reconciled");
+}
+
+#[test]
+fn h158_a_new_cluster_is_refused_if_its_data_source_keeps_the_database_on_no_volume() {
+    const SPEC: &str = "storage: {type: kine, kine: {dataSourceSecretName: database}}";
+    let is_refused = |mut seen: Observed, spec: &str, source: &str| {
+        seen.source = Source::of(Some(&Credentials::DataSource(source.into())));
+        let seen = following(seen, spec);
+        database_in_pod::must_be_on_a_volume(&seen)
+            && database_in_pod::outside_the_volumes(&seen, source).is_some()
+    };
+    for (more, source, expected) in [
+        ("", "nats://kine:secret@nats.example.com:4222", true),
+        ("", "sqlite:///tmp/state.db?_journal=WAL", true),
+        ("", "nats://nats.example.com:4222?noEmbed", false),
+        ("", "nats://?dataDir=/var/lib/k0s/nats", false),
+        ("", "sqlite://file:db/other.db\n", false),
+        ("", "sqlite:///var/lib/k0s/db/state.db", false),
+        ("mounts: [{path: /data, persistentVolumeClaim: {claimName: a}}]", "sqlite:///data/state.db", false),
+        ("persistence: {type: emptyDir}", "sqlite:///tmp/state.db", false),
+    ] {
+        let spec = format!("{SPEC}\n{more}");
+        assert_eq!(is_refused(with_spec(&spec), &spec, source), expected, "{more} {source}");
+    }
+    assert!(!is_refused(world::serving(SQLITE), SPEC, "sqlite:///tmp/state.db"));
 }

@@ -4,10 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use cluster_api::ValidationError;
-use serde_json::Value;
+use k0s::ClusterConfig;
+use k0s::names::DATA_DIR;
+use serde_json::{Value, json};
 
 use crate::cluster::model::names::SQLITE_DATA;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::nats;
 
@@ -26,6 +29,26 @@ pub fn is_on_another_volume(seen: &Observed) -> bool {
     seen.storage().is_in_pod()
         && (seen.spec.mounts.iter().any(|mount| covers(&mount.path))
             || set.is_some_and(|set| mounts(&set.template()["spec"]).any(|(path, _)| covers(path))))
+}
+
+/// Whether a new cluster has a data source that names no server, and has not asked for an emptyDir.
+pub fn must_be_on_a_volume(seen: &Observed) -> bool {
+    let storage = seen.storage();
+    storage.is_in_pod() && storage.has_data_source() && storage.location() != Location::Pod && seen.is_new()
+}
+
+/// An error if such a data source keeps the database on none of the pod's volumes (H-158).
+pub fn outside_the_volumes(seen: &Observed, source: &str) -> Option<ValidationError> {
+    let config = json!({"spec": {"storage": {"type": "kine", "kine": {"dataSource": source.trim()}}}});
+    let place = k0s::misplaced_database(&ClusterConfig::from_user(Some(&config)).ok()?, DATA_DIR)?.place;
+    let mut folders = seen.spec.mounts.iter().map(|mount| &*mount.path).chain([DATA_DIR]);
+    // kine runs in the data directory.
+    let is_kept = folders.any(|folder| Path::new(DATA_DIR).join(&place).starts_with(folder));
+    let remedy = format!(
+        "the data source keeps the database in {place}, which ends with the container; name a place below {DATA_DIR}, or \
+         add the option noEmbed if you mean a NATS server"
+    );
+    (!is_kept).then(|| ValidationError::new("spec.storage.kine", "", remedy))
 }
 
 /// An error if a new mount would cover the database, or if the one in which it was created would change.
