@@ -178,8 +178,10 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "Cluster" => {
                 let mut origin = json!(seen.origin);
-                json_patch::merge(&mut origin, &patch["metadata"]);
-                seen.origin = serde_json::from_value(origin).unwrap();
+                for (map, changes) in patch["metadata"].as_object().unwrap() {
+                    origin[map].as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+                }
+                seen.origin = serde_json::from_value(crate::cluster::model::labels::clean(origin)).unwrap();
             }
             Effect::Patch { what, patch, .. }
                 if let Some(mark) = patch["metadata"]["annotations"][DATA_MARK].as_str() =>

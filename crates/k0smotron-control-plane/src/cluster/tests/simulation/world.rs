@@ -87,7 +87,7 @@ impl World {
         world.edit(&if members > 0 {
             let resources = json!({"requests": {"memory": "128Mi"}});
             json!({"storage": {"etcd": {"replicas": members, "scaleDownDelaySeconds": 0, "resources": resources}}})
-        } else if members < 0 {
+        } else if members == super::empty_dir::SHAPE.members {
             json!({"storage": {"type": "kine"}, "persistence": {"type": "emptyDir"}, "backup": null})
         } else {
             let spec = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
