@@ -39,7 +39,7 @@ pub struct History {
     series: BTreeMap<(Component, String), Series>,
     /// How often each component has exited in a row, and when it last did.
     exits: BTreeMap<Component, (u32, Timestamp)>,
-    /// When the configuration or a replica was last new.
+    /// When the configuration or a replica was last new, or a replica left during the trial.
     changed: Option<Timestamp>,
     trial: Trial,
 }
@@ -95,6 +95,9 @@ impl History {
         if is_new {
             self.exits.clear();
             (self.changed, self.trial) = (Some(now), Trial::Open);
+        } else if self.trial == Trial::Open && self.replicas.len() > replicas.len() {
+            // The one that has left may have held the Lease, so the others have not had their turn.
+            self.changed = self.changed.and(Some(now));
         }
         (self.config, self.replicas) = (config.to_owned(), replicas.to_vec());
         is_new
