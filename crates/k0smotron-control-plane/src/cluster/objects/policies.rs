@@ -90,15 +90,18 @@ pub fn budget_of_etcd(wanted: &Wanted<'_>, members: usize) -> Option<DynamicObje
     (members > 1).then(|| budget(wanted, &wanted.names.etcd(), Component::Etcd, &spec))?
 }
 
-/// The budget that refuses each eviction of the pods with the database.
-pub fn budget_of_only_copy(wanted: &Wanted<'_>) -> Option<DynamicObject> {
+/// The budget that refuses each eviction of the pods with the database, except that of a removed member.
+pub fn budget_of_only_copy(wanted: &Wanted<'_>, removed: Option<String>) -> Option<DynamicObject> {
     let (name, component, selector) = if wanted.runs_etcd() {
         (wanted.names.etcd(), Component::Etcd, wanted.origin.etcd_selector())
     } else {
         (wanted.names.control_plane(), Component::ControlPlane, wanted.origin.control_plane_selector())
     };
+    let others = removed.map(
+        |pod| json!([{"key": "statefulset.kubernetes.io/pod-name", "operator": "NotIn", "values": [pod]}]),
+    );
     let spec = json!({
-        "selector": {"matchLabels": selector},
+        "selector": {"matchLabels": selector, "matchExpressions": others},
         "maxUnavailable": 0,
         "unhealthyPodEvictionPolicy": "IfHealthyBudget",
     });

@@ -197,6 +197,23 @@ fn h155_the_only_copy_on_a_cordoned_node_is_neither_evicted_nor_restarted() {
     }
 }
 
+#[test]
+fn h155_a_drain_may_evict_the_first_pod_while_that_is_no_member() {
+    let spared = |seen: &Observed| {
+        assert!(refuses_evictions(seen, "kmc-one-etcd"));
+        applied(seen, ("PodDisruptionBudget", "kmc-one-etcd"))["spec"]["selector"]["matchExpressions"][0]["values"].clone()
+    };
+    let mut seen = world::serving("storage: {etcd: {replicas: 3}}");
+    let local = LocalData { node: "a".into(), is_draining: false, has_alternative: true };
+    seen.placement.local_data.insert("kmc-one-etcd-1".into(), local);
+    assert_eq!(spared(&seen), Value::Null);
+    let mut record = seen.etcd_record().unwrap();
+    record.members.remove(0);
+    let text = seen.config_maps.iter_mut().find_map(|map| map.fact.members.as_mut()).unwrap();
+    *text = json!(record).to_string();
+    assert_eq!(spared(&seen), json!(["kmc-one-etcd-0"]));
+}
+
 fn on_nodes(mut seen: Observed, count: usize) -> Observed {
     let node = |index| {
         let fact = NodeFact {

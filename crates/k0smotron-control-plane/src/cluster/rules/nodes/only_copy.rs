@@ -1,7 +1,7 @@
 //! The only copy of the data, while it cannot leave its node or its pod (H-153, H-155).
 //!
-//! A budget refuses each eviction, also while etcd has further members, so that no drain can overlap with a change of them. On a
-//! cordoned node etcd grows to three members, replaces the first one, and shrinks again.
+//! A budget refuses the eviction of each member, also while etcd has further ones, so that no drain can overlap with their change.
+//! On a cordoned node etcd grows to three members, replaces the first one, and shrinks again.
 
 use super::local_volumes;
 use crate::cluster::model::facts::{ClaimFact, NodeFact, PodFact, Seen};
@@ -68,13 +68,17 @@ pub fn leaving(seen: &Observed) -> Option<&String> {
     (can_move && *pod == format!("{}-0", seen.names().etcd())).then_some(pod)
 }
 
+/// The first pod of etcd while it is no member. `kubectl drain` repeats its eviction by name, also of a successor on another
+/// node, so it ends only if the budget allows that eviction now.
+pub fn removed(seen: &Observed) -> Option<String> {
+    let first = format!("{}-0", seen.names().etcd());
+    seen.etcd_record()?.members.iter().all(|it| it.name != first).then_some(first)
+}
+
 /// How many members etcd needs for a move, which lasts until the first one has joined again.
 pub fn members(seen: &Observed) -> Option<i32> {
     let rejoins = || {
-        let first = format!("{}-0", seen.names().etcd());
-        let was_moving = seen.status.etcd.as_ref().is_some_and(|it| it.shrinking_since.is_none());
-        was_moving
-            && seen.etcd_record().is_some_and(|record| record.members.iter().all(|it| it.name != first))
+        seen.status.etcd.as_ref().is_some_and(|it| it.shrinking_since.is_none()) && removed(seen).is_some()
     };
     (leaving(seen).is_some() || (!seen.placement.local_data.is_empty() && rejoins()))
         .then_some(MEMBERS_OF_A_MOVE)

@@ -25,7 +25,8 @@ pub fn effects<Action>(
     let of_etcd = record.and_then(|record| policies::budget_of_etcd(wanted, record.members.len()));
     let mut candidates = [(policies::budget_of_control_plane(wanted), template), (of_etcd, etcd_template)];
     if only_copy::is_pinned(seen) {
-        candidates[usize::from(wanted.runs_etcd())].0 = policies::budget_of_only_copy(wanted);
+        candidates[usize::from(wanted.runs_etcd())].0 =
+            policies::budget_of_only_copy(wanted, only_copy::removed(seen));
     }
     let is_ours = |budget: &&Seen<BudgetFact>| seen.origin.ownership(budget).is_generated();
     let needed = candidates.into_iter().filter_map(|(object, template)| {

@@ -100,8 +100,10 @@ impl World {
             it["spec"]["maxUnavailable"] == 0
                 || it["spec"]["minAvailable"].as_u64() >= u64::try_from(ready).ok()
         });
-        let evicted: Vec<_> =
-            there.iter().filter(|pod| !(is_refused && pod.stem() == "kmc-one-etcd")).collect();
+        let spared =
+            budget.and_then(|it| it["spec"]["selector"]["matchExpressions"][0]["values"][0].as_str());
+        let is_covered = |pod: &Seen<PodFact>| pod.stem() == "kmc-one-etcd" && spared != Some(&pod.name);
+        let evicted: Vec<_> = there.iter().filter(|pod| !(is_refused && is_covered(pod))).collect();
         let costs_data = self.voters().count() < 3 && evicted.iter().any(|pod| has_data_there(&pod.name));
         let uids: Vec<_> = evicted.iter().map(|pod| pod.uid.clone()).collect();
         self.require(!costs_data, "a drain evicts a member that etcd cannot spare");
