@@ -13,6 +13,13 @@ use crate::recovery::{PVC, SHOP, ask};
 use crate::support::lived_in::{Census, WRITES};
 use crate::support::{CAPI_CLUSTER, HOSTED_CONTROL_PLANE, SECRET, TestRun, answer, workload_client};
 
+/// The test's writes, and a CRD that only the earlier k0s ships. The next one may not have pruned it yet at the census.
+const CHANGED: [&str; 3] = [
+    WRITES,
+    "APIService//v1alpha1.policy.networking.k8s.io",
+    "CustomResourceDefinition//adminnetworkpolicies.policy.networking.k8s.io",
+];
+
 pub async fn need_only_a_bucket_and_a_key(run: &TestRun) -> Result<()> {
     let earlier = &run.within(&run.namespace, e2e::machines::previous_minor_version()?)?;
     e2e::images::import_k0s(&run.bed.cluster, &earlier.bed.k0s)?;
@@ -58,7 +65,7 @@ pub async fn need_only_a_bucket_and_a_key(run: &TestRun) -> Result<()> {
         create_with_replicas(run, &spec, 1, 1).await?;
         let witness = Witness::of(run, SHOP)?;
         answer("the last write is there", async || witness.ask(&["get", "configmap", &last]).await).await?;
-        census.is_the_same_except(&[WRITES], &format!("deleting {deletion:?} and a restore")).await?;
+        census.is_the_same_except(&CHANGED, &format!("deleting {deletion:?} and a restore")).await?;
     }
     run.delete(CAPI_CLUSTER, SHOP).await
 }
