@@ -173,7 +173,8 @@ impl Story {
         }
         super::restricted::add_to(seed, &mut events);
         super::drain::add_to(seed, members, &mut events);
-        if members == 0 && seed % 3 == 2 && !super::REGRESSIONS.contains(&seed) {
+        // Other tests rely on the stories of the seeds below this one.
+        if members == 0 && seed % 3 == 2 && seed > 2_000_000 && !super::REGRESSIONS.contains(&seed) {
             return super::empty_dir::story(seed);
         }
         Self { seed, shape: Shape { replicas, members }, budget, events }
