@@ -18,9 +18,9 @@ async fn two(bed: &Bed, args: &[&str]) -> Result<(Manager, Manager)> {
     first.until_ready().await?;
     eventually("the first leads", || first.leads()).await?;
     // A manager that is suspended during its first lists has no watch yet, and reports that when it resumes.
-    eventually("all six controllers of the first run", || async {
+    eventually("all seven controllers of the first run", || async {
         let metrics = first.ask(None, "GET", "/metrics", "").await?.body;
-        Ok(metrics.matches("controller_runtime_max_concurrent_reconciles{").count() == 6)
+        Ok(metrics.matches("controller_runtime_max_concurrent_reconciles{").count() == 7)
     })
     .await?;
     let second = bed.manager("second", Bundle::Standalone, &args)?;
