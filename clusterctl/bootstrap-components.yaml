@@ -393,7 +393,9 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
+                  Without any, the first controller gets the latest one.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -820,7 +822,9 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
+                  Without any, the first controller gets the latest one.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -1224,7 +1228,7 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -1586,7 +1590,7 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -2008,7 +2012,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0
@@ -2323,7 +2327,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0
@@ -2527,6 +2531,7 @@ rules:
 - apiGroups:
   - cluster.x-k8s.io
   resources:
+  - machines
   - machines/status
   verbs:
   - patch

@@ -72,8 +72,9 @@ spec:
                 minLength: 1
                 type: string
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -184,7 +185,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)"
     served: true
     storage: true
     subresources:
@@ -240,8 +241,9 @@ spec:
                 - name
                 type: object
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -333,7 +335,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterRef == oldSelf.value().spec.clusterRef)"
     served: true
     storage: false
     subresources:

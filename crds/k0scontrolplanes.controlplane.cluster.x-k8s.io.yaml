@@ -778,13 +778,20 @@ spec:
                     type: object
                   includeNodeLocalConfig:
                     description: |-
-                      Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                      false.
+                      What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                      all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                      replaces Machines. With false, only new Machines get the change.
                     type: boolean
                   includeReferencedContent:
                     description: |-
                       Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                    type: boolean
+                  replaceFirstMachine:
+                    description: |-
+                      Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                      in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                      on Machines that exist. Default false.
                     type: boolean
                 type: object
               secretsEncryption:
@@ -1061,6 +1068,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
@@ -1867,13 +1879,20 @@ spec:
                     type: object
                   includeNodeLocalConfig:
                     description: |-
-                      Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                      false.
+                      What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                      all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                      replaces Machines. With false, only new Machines get the change.
                     type: boolean
                   includeReferencedContent:
                     description: |-
                       Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                    type: boolean
+                  replaceFirstMachine:
+                    description: |-
+                      Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                      in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                      on Machines that exist. Default false.
                     type: boolean
                 type: object
               secretsEncryption:
@@ -2139,6 +2158,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.

@@ -698,13 +698,20 @@ spec:
                             type: object
                           includeNodeLocalConfig:
                             description: |-
-                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                              false.
+                              What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                              all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                              replaces Machines. With false, only new Machines get the change.
                             type: boolean
                           includeReferencedContent:
                             description: |-
                               Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                            type: boolean
+                          replaceFirstMachine:
+                            description: |-
+                              Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                              in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                              on Machines that exist. Default false.
                             type: boolean
                         type: object
                       secretsEncryption:
@@ -1417,13 +1424,20 @@ spec:
                             type: object
                           includeNodeLocalConfig:
                             description: |-
-                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                              false.
+                              What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                              all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                              replaces Machines. With false, only new Machines get the change.
                             type: boolean
                           includeReferencedContent:
                             description: |-
                               Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                            type: boolean
+                          replaceFirstMachine:
+                            description: |-
+                              Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                              in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                              on Machines that exist. Default false.
                             type: boolean
                         type: object
                       secretsEncryption:

@@ -4146,6 +4146,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -7492,6 +7497,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.

@@ -325,7 +325,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0
@@ -640,7 +640,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0

@@ -396,7 +396,9 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
+                  Without any, the first controller gets the latest one.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -823,7 +825,9 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
+                  Without any, the first controller gets the latest one.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -1229,7 +1233,7 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -1591,7 +1595,7 @@ spec:
                   Default false.
                 type: boolean
               version:
-                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -2015,7 +2019,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0
@@ -2330,7 +2334,7 @@ spec:
                           Default false.
                         type: boolean
                       version:
-                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane."
                         type: string
                         x-kubernetes-validations:
                         - message: version must look like v1.34.1+k0s.0
@@ -3150,13 +3154,20 @@ spec:
                     type: object
                   includeNodeLocalConfig:
                     description: |-
-                      Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                      false.
+                      What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                      all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                      replaces Machines. With false, only new Machines get the change.
                     type: boolean
                   includeReferencedContent:
                     description: |-
                       Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                    type: boolean
+                  replaceFirstMachine:
+                    description: |-
+                      Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                      in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                      on Machines that exist. Default false.
                     type: boolean
                 type: object
               secretsEncryption:
@@ -3433,6 +3444,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
@@ -4239,13 +4255,20 @@ spec:
                     type: object
                   includeNodeLocalConfig:
                     description: |-
-                      Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                      false.
+                      What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                      all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                      replaces Machines. With false, only new Machines get the change.
                     type: boolean
                   includeReferencedContent:
                     description: |-
                       Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                    type: boolean
+                  replaceFirstMachine:
+                    description: |-
+                      Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                      in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                      on Machines that exist. Default false.
                     type: boolean
                 type: object
               secretsEncryption:
@@ -4511,6 +4534,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
@@ -5279,13 +5307,20 @@ spec:
                             type: object
                           includeNodeLocalConfig:
                             description: |-
-                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                              false.
+                              What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                              all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                              replaces Machines. With false, only new Machines get the change.
                             type: boolean
                           includeReferencedContent:
                             description: |-
                               Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                            type: boolean
+                          replaceFirstMachine:
+                            description: |-
+                              Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                              in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                              on Machines that exist. Default false.
                             type: boolean
                         type: object
                       secretsEncryption:
@@ -5998,13 +6033,20 @@ spec:
                             type: object
                           includeNodeLocalConfig:
                             description: |-
-                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-                              false.
+                              What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+                              all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+                              replaces Machines. With false, only new Machines get the change.
                             type: boolean
                           includeReferencedContent:
                             description: |-
                               Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
+                            type: boolean
+                          replaceFirstMachine:
+                            description: |-
+                              Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+                              in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+                              on Machines that exist. Default false.
                             type: boolean
                         type: object
                       secretsEncryption:
@@ -10201,6 +10243,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -13547,6 +13594,11 @@ spec:
                     description: >-
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
+                    type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
                     type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
@@ -46858,6 +46910,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -50420,6 +50477,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -50602,8 +50664,9 @@ spec:
                 minLength: 1
                 type: string
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -50714,7 +50777,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)"
     served: true
     storage: true
     subresources:
@@ -50770,8 +50833,9 @@ spec:
                 - name
                 type: object
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -50863,7 +50927,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterRef == oldSelf.value().spec.clusterRef)"
     served: true
     storage: false
     subresources:
@@ -51588,6 +51652,7 @@ rules:
 - apiGroups:
   - cluster.x-k8s.io
   resources:
+  - machines
   - machines/status
   verbs:
   - patch
@@ -51812,6 +51877,12 @@ rules:
   - create
   - patch
   - delete
+- apiGroups:
+  - cluster.x-k8s.io
+  resources:
+  - machines/status
+  verbs:
+  - patch
 - apiGroups:
   - bootstrap.cluster.x-k8s.io
   resources:
@@ -52324,6 +52395,38 @@ metadata:
   name: k0smotron-view
   labels:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+rules:
+- apiGroups:
+  - k0smotron.io
+  resources:
+  - jointokenrequests
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - remoteclusters
+  - remoteclustertemplates
+  verbs:
+  - get
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: k0smotron-reader
+  labels:
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: manager
@@ -53189,6 +53292,189 @@ spec:
         - "false"
     parameterNotFoundAction: Allow
   policyName: k0smotron-deletion-protection-secrets
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-pre-installed-clusters
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - clusters
+      operations:
+      - UPDATE
+      scope: Namespaced
+  matchConditions:
+  - name: changes
+    expression: >-
+      dyn(object).?spec.?topology.?version.orValue('') !=
+      dyn(oldObject).?spec.?topology.?version.orValue('') &&
+      !request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+  validations:
+  - expression: "!(dyn(object).spec.?topology.?variables.orValue([]).exists(it, it.name == 'k0s' && it.value.?preInstalled.orValue(false) == true))"
+    message: >-
+      k0s is pre-installed, so a new worker runs whatever its host has; put the new
+      k0s and its images on the hosts or into their image
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-pre-installed-clusters
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  policyName: k0smotron-pre-installed-clusters
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-pre-installed-machinedeployments
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - machinedeployments
+      operations:
+      - UPDATE
+      scope: Namespaced
+  matchConditions:
+  - name: changes
+    expression: >-
+      dyn(object).?spec.?template.?spec.?version.orValue('') !=
+      dyn(oldObject).?spec.?template.?spec.?version.orValue('') &&
+      !request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)')
+  validations:
+  - expression: "!(dyn(object).spec.template.spec.bootstrap.?configRef.?name.orValue('') == params.metadata.name && params.spec.template.?spec.?preInstalledK0s.orValue(false))"
+    message: >-
+      k0s is pre-installed, so a new worker runs whatever its host has; put the new
+      k0s and its images on the hosts or into their image
+  paramKind:
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+    kind: K0sWorkerConfigTemplate
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-pre-installed-machinedeployments
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  policyName: k0smotron-pre-installed-machinedeployments
+  validationActions:
+  - Warn
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-last-controller
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        k0smotron.io/keeps-cluster: "true"
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - machines
+      operations:
+      - DELETE
+      scope: Namespaced
+    - apiGroups:
+      - infrastructure.cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - "*"
+      operations:
+      - DELETE
+      scope: Namespaced
+  validations:
+  - expression: >-
+      has(oldObject.metadata.deletionTimestamp) ||
+      'clusterctl.cluster.x-k8s.io/delete-for-move' in oldObject.metadata.?annotations.orValue({}) ||
+      request.userInfo.username == 'system:serviceaccount:kube-system:namespace-controller' ||
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:(capi-manager|capv-manager|k0smotron-controller-manager)') || request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:generic-garbage-collector'] && (oldObject.metadata.?ownerReferences.orValue([]).all(it, it.apiVersion.matches('^([^/]+[.])?(k0smotron[.]io|cluster[.]x-k8s[.]io)/')) || request.resource.resource != 'namespaces' && has(namespaceObject.metadata.deletionTimestamp))
+    reason: Forbidden
+    messageExpression: "request.resource.group != 'cluster.x-k8s.io' ? 'its provider would destroy the host of a controller at once; delete its Machine instead' : 'it is the only controller of its cluster; to replace it, set spec.rollout.after of the K0sControlPlane to the current time, or to lose it, annotate it with k0smotron.io/discard-last-controller=' + string(oldObject.metadata.uid)"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-last-controller
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  policyName: k0smotron-last-controller
   validationActions:
   - Deny
 ---

@@ -64,12 +64,12 @@ groups:
 
   - alert: K0smotronComponentUnhealthy
     expr: |
-      max by (namespace, cluster) (k0smotron_object_condition{reason=~"(Scheduler|ControllerManager|Konnectivity)Unhealthy"})
+      max by (namespace, cluster) (k0smotron_object_condition{reason=~"(Scheduler|ControllerManager|Konnectivity|AddOn)Unhealthy"})
       unless on (namespace, cluster) cluster:k0smotron_resting:max
     for: 5m
     labels: {severity: critical}
     annotations:
-      summary: The scheduler, controller manager or konnectivity of {{ $labels.namespace }}/{{ $labels.cluster }} does not work.
+      summary: The scheduler, controller manager, konnectivity, CoreDNS or kube-proxy of {{ $labels.namespace }}/{{ $labels.cluster }} does not work.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncomponentunhealthy
 
   - alert: K0smotronConfigWithoutEffect

@@ -21,7 +21,8 @@ cluster_api::kind! {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(transform = cel::config_version)]
 pub struct K0sControllerConfigSpec {
-    /// Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none.
+    /// Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
+    /// Without any, the first controller gets the latest one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// Everything that a K0sControlPlane has in `spec.k0sConfigSpec`.

@@ -20,9 +20,9 @@ pub struct JoinTokenRequestSpec {
     /// Name of the `k0smotron.io` Cluster, in the same namespace.
     #[schemars(length(min = 1, max = 63))]
     pub cluster_name: String,
-    /// How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires.
+    /// How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+    /// controller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("default" = "0s"))]
     pub expiry: Option<String>,
     /// What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
     /// private key of the CA, and must be requested in the namespace of the Cluster.

@@ -373,9 +373,12 @@ pub const KINDS: &[Kind] = &[
         short_names: &["jtr"],
         description: "Requests a token with which nodes join the cluster of a hosted control plane. The token is stored in a \
                       Secret of the same name.",
+        // Earlier releases stored the default `0s`, which `kubectl replace` drops. The status keeps the token's expiry.
         rules: &[(
             "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || \
-             oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec",
+             oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || \
+             (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && \
+             self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)",
             "spec cannot be changed once the token is issued; create a new JoinTokenRequest",
         )],
         hub: hub(

@@ -90,6 +90,7 @@ pub const CONTROL_PLANE: Summary = {
             reconciled::UPDATE_FAILED,
             reconciled::SNAPSHOT_FAILED,
             reconciled::RESTART_FAILED,
+            reconciled::CONFIG_TAKEN_BACK,
             reconciled::HOST_IS_ENDPOINT,
             restoring::CONFIRMATION_NEEDED,
             restoring::REFUSED,

@@ -3,6 +3,7 @@
 
 pub mod adoption;
 pub mod founder;
+pub mod restart;
 pub mod survey;
 
 /// On a K0sControllerConfig: the Machine from which it was copied, because the spec of the control plane was unusable.
@@ -16,6 +17,14 @@ pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
 /// On a Machine that has joined and shows no addresses: those of its infrastructure machine, as JSON. Some providers
 /// wait for a Node before they let Cluster API copy them, and the bootstrap provider may not read their kinds.
 pub const ADDRESSES: &str = "k0smotron.io/addresses";
+/// On a Machine: [`HAS_CA_KEYS`] for the founder of a cluster, or else `false`, which keeps even the key of the front proxy's CA
+/// out of its bootstrap data. Machines without the annotation have at least that key (I-49).
+pub const CA_KEYS_IN_DATA: &str = "k0smotron.io/ca-keys-in-user-data";
+/// The value of [`CA_KEYS_IN_DATA`] on a founder.
+pub const HAS_CA_KEYS: &str = "true";
+/// A label on the Machine of the only controller, and on the infrastructure machine of each: an admission policy refuses
+/// their deletion (I-48).
+pub const KEEPS_CLUSTER: &str = "k0smotron.io/keeps-cluster";
 /// On a control plane, by users: the older minor version to which it may be changed.
 pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 /// On a control plane or a worker Machine, by users: the version of k0s or etcd that is installed although a check holds

@@ -17,6 +17,10 @@ pub struct RestoreStatus {
     /// The value of the annotation `k0smotron.io/reinitialize` that starts a restore of `spec.restore.snapshot`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confirmation: Option<String>,
+    /// The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+    /// still exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirmation_to_keep_identity: Option<String>,
     /// The PVCs, pods or controller Machines that the user must delete before the restore continues.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited_deletions: Vec<AwaitedDeletion>,

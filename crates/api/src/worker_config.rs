@@ -34,7 +34,7 @@ pub struct K0sWorkerConfigSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "/usr/local/bin"))]
     pub k0s_install_dir: Option<String>,
-    /// Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none.
+    /// Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or else that of the control plane.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// Whether the Node gets the name of the host instead of the name of the Machine. Default false.

@@ -130,6 +130,8 @@ fn p_4_both_versions_of_all_kinds_contain_the_released_fields_and_columns() {
         };
         // A control plane without the field still gets one replica (K-27).
         lacks_default("K0smotronControlPlaneTemplate", "spec.template.spec.replicas", "1");
+        // The default depends on the role (H-46).
+        lacks_default("JoinTokenRequest", "spec.expiry", "\"0s\"");
         // The manager chooses these, so it must see that they are unset (H-152, H-157).
         let etcd = if version == "v1beta1" { "etcd" } else { "storage.etcd" };
         for (kind, spec) in [

@@ -124,6 +124,9 @@ pub struct ClusterStatus {
     /// The failure domains, copied from the infrastructure cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_domains: Vec<FailureDomain>,
+    /// The replicas of the control plane.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub control_plane: Option<crate::sets::ReplicaCounts>,
 }
 
 /// A part of the infrastructure that fails independently of the others.

@@ -26,6 +26,8 @@ pub struct Findings {
     pub has_konnectivity: bool,
     /// Whether the API server reaches Nodes, or the cause and the remedy.
     pub konnectivity: Option<Result<(), String>>,
+    /// Whether CoreDNS and kube-proxy run, or the cause and the remedy.
+    pub add_ons: Option<Result<(), String>>,
     /// The published address, if it is checked, and who answers there.
     pub endpoint: Option<(String, Option<Contact>)>,
     /// The controller is cut off, and the published address is why: replicas answer at their own addresses.

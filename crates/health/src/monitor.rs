@@ -1,5 +1,6 @@
 //! One task for each control plane, which asks its cluster and wakes its controller when the findings change.
 
+mod add_ons;
 mod konnectivity;
 mod questions;
 mod round;

@@ -69,6 +69,10 @@ impl Report<'_> {
                 ))
             }
             _ if is_unproven => former,
+            _ if let Some(Err(problem)) = &findings.add_ons => {
+                failed(healthy::ADD_ON_UNHEALTHY, problem.clone())
+            }
+            _ if findings.add_ons.is_none() && was(healthy::ADD_ON_UNHEALTHY) => former,
             Some(Err(problem)) => failed(healthy::KONNECTIVITY_UNHEALTHY, problem.clone()),
             None if was(healthy::KONNECTIVITY_UNHEALTHY) => former,
             None if findings.states.is_empty() => former,
@@ -150,6 +154,7 @@ pub fn is_warning(condition: &Condition) -> bool {
         healthy::SCHEDULER_UNHEALTHY,
         healthy::CONTROLLER_MANAGER_UNHEALTHY,
         healthy::KONNECTIVITY_UNHEALTHY,
+        healthy::ADD_ON_UNHEALTHY,
         endpoint::ENDPOINT_LOST,
         config_applied::CONFIG_ROLLED_BACK,
         config_applied::CONFIG_IGNORED,

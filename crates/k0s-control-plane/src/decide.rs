@@ -12,8 +12,8 @@ use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
 use crate::rules::repair::{self, Repair};
 use crate::rules::{
-    adoption, before, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restore,
-    tunnel, update_checks, version,
+    adoption, before, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restarts,
+    restore, tunnel, update_checks, version,
 };
 
 /// What is done next.
@@ -38,6 +38,8 @@ pub enum Step<'a> {
     ForgetJoin(&'a Machine),
     /// Write this record of failure domains.
     AvoidDomains(String),
+    /// Record that a controller has restarted over a login.
+    RecordRestart,
     Members(membership::Step),
     Wait(Reason, String),
 }
@@ -49,7 +51,7 @@ pub enum Step<'a> {
 /// 2. No Cluster refers to it: wait. The Go implementation has created it: follow `take_over`.
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
-/// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
+/// 5. The spec has no version: write one. A restart has succeeded: record it. Controllers run that we did not install: follow `adoption`. A Snapshot is
 ///    being restored: follow `recovery`. A new cluster has no CAs: generate them. The keyring is due for a step:
 ///    write it.
 /// 6. A Machine has got no host: record what follows for its join (`hosts`) and for its successor (`placement`).
@@ -84,6 +86,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     }
     if let Some(version) = version::to_record(observed).filter(|_| observed.errors.is_empty()) {
         return Step::SetVersion(version);
+    }
+    if restarts::completed(observed).is_some() {
+        return Step::RecordRestart;
     }
     if let Some(step) = adoption::decide(observed, facts) {
         return Step::Adoption(step);
@@ -123,9 +128,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         membership::Step::StartUpdate(_) => topology_obstacle(observed)
             .or_else(|| update_checks::awaited_survey(observed))
             .or_else(|| before::upgrade_obstacle(observed)),
-        membership::Step::Settled => {
-            refused::impossible_change(observed).map(|why| (reconciled::CHANGE_REFUSED, why))
-        }
+        membership::Step::Settled => refused::impossible_change(observed)
+            .map(|why| (reconciled::CHANGE_REFUSED, why))
+            .or_else(|| restarts::obstacle(observed)),
         _ => None,
     };
     let obstacle = obstacle

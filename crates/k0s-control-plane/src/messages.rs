@@ -37,6 +37,10 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         let detail = observed.machine(name).and_then(detail).filter(|text| !text.is_empty());
         detail.map_or_default(|text| format!(": {text}"))
     };
+    let discard = |name: &str| {
+        let uid = observed.machine(name).and_then(|it| it.object.metadata.uid.as_deref());
+        format!("{}={}", crate::model::annotations::DISCARD, uid.unwrap_or_default())
+    };
     let command = |name: &str| {
         let address = observed.machine(name).and_then(OwnMachine::peer_address);
         leave_command(&address.map_or_default(|address| address.to_string()))
@@ -246,7 +250,16 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             format!(
                 "Machine {name} has the only copy of the data, and no other controller can join, so its \
                  deletion is blocked; to discard the cluster's data, delete the Cluster or annotate the \
-                 Machine with {SKIP_LEAVE}"
+                 Machine with {}",
+                discard(name)
+            ),
+        ),
+        Cause::LastController(name) => (
+            reasons::MACHINE_HELD,
+            format!(
+                "no controller would stay, so Machine {name} is not released; remove its annotation {SKIP_LEAVE}, or \
+                 discard the cluster by annotating it with {}",
+                discard(name)
             ),
         ),
         Cause::JustJoined(name, until) => (

@@ -30,7 +30,7 @@ use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
 use crate::rules::adoption::needed_keys;
 use crate::rules::recovery::hide_strangers;
 use crate::rules::tunnel::for_users;
-use crate::rules::{components, endpoint, objects, repair, update_checks};
+use crate::rules::{components, endpoint, objects, repair, restarts, update_checks};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -70,6 +70,11 @@ pub async fn observe(
     }
     observed.cached_lock =
         controller.init_locks.get(&Key::new(&*key.namespace, api::records::init_lock(&key.name)));
+    if let Some((machine, request)) = restarts::completed(&observed).filter(|(_, it)| it.config.is_some()) {
+        let name = api::records::restart::secret(machine.name());
+        let secret = reconcile::read_secret(&controller.client, &key.namespace, &name).await?;
+        observed.applied_change = secret.and_then(|it| request.change(&it.data?));
+    }
     observed.parts = creation::parts(controller, reconcile).await?;
     let mut pushed = object.status.as_ref().and_then(|status| status.dynamic_config.as_ref());
     if observed.awaits_founder() {

@@ -21,7 +21,8 @@ use crate::model::recovery::Action::HandOver;
 use crate::model::{Action, Observed, OwnMachine, annotations};
 use crate::rules::{
     adoption, before, certificates, config, content, copy, endpoint, health_paths, in_place, keyring, label,
-    machine_template, objects, outage, ranges, recovery, restore, tunnel, up_to_date, update_checks,
+    last_controller, machine_template, node_local, objects, outage, ranges, recovery, restarts, restore,
+    tunnel, up_to_date, update_checks, user_data,
 };
 use crate::status::Report;
 use crate::{messages, take_over, upkeep};
@@ -47,6 +48,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         }
         Step::ForgetJoin(machine) => vec![annotate(machine, &json!({ JOINING_SINCE: null }))],
         Step::AvoidDomains(text) => vec![record(observed, &json!({ FAILED_DOMAINS: text }))],
+        Step::RecordRestart => restarts::record(observed).unwrap_or_default(),
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::WriteKeyring(change) => {
             plan.events.extend(keyring::backup_warning(observed, *change));
@@ -87,6 +89,10 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         plan.independent.extend(observed.joined().filter_map(pass_on_addresses));
         plan.independent.extend(observed.joined().filter_map(|it| certificates::record(observed, it)));
         plan.independent.extend(observed.machines.iter().filter_map(|it| content::record(observed, it)));
+        plan.independent.extend(observed.machines.iter().filter_map(|it| node_local::record(observed, it)));
+        plan.independent
+            .extend(observed.machines.iter().flat_map(|it| last_controller::effects(observed, it)));
+        plan.independent.extend(observed.machines.iter().filter_map(|it| restarts::forget(observed, it)));
         plan.independent.extend(update_checks::requests(observed));
         plan.independent.extend(before::use_up_skip(observed));
         add_encryption(&mut plan, observed, &facts);
@@ -97,6 +103,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     plan.events.extend(tunnel::route_event(observed));
     let warnings = label::warnings(observed)
         .chain(certificates::warning(observed))
+        .chain(user_data::warning(observed))
         .chain(config::port_warning(observed))
         .chain(ranges::warnings(observed))
         .chain(config::doubts(observed))
@@ -245,6 +252,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::Forget(name) => vec![Effect::Act(Action::Forget(name.clone()))],
         Step::StartUpdate(attempt) => vec![Effect::Act(Action::StartUpdate(*attempt))],
         Step::Restart(name, attempt) => vec![Effect::Act(Action::Restart(name.clone(), *attempt))],
+        Step::RestartByLogin(name) => restarts::request(observed, name)?,
         Step::CancelUpdate => vec![Effect::Act(Action::CancelUpdate)],
         Step::AskToLeave(name) => vec![Effect::Act(Action::SetLeave(name.clone(), true))],
         Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
@@ -282,7 +290,7 @@ fn event(step: &membership::Step) -> Option<Reason> {
             Some(events::MACHINE_DELETED)
         }
         Step::StartUpdate(_) => Some(events::UPDATE_STARTED),
-        Step::Restart(..) => Some(events::RESTART_STARTED),
+        Step::Restart(..) | Step::RestartByLogin(_) => Some(events::RESTART_STARTED),
         Step::CancelUpdate => Some(events::UPDATE_CANCELLED),
         Step::RecordVersion(_) => Some(events::MACHINE_UPDATED),
         Step::AskToLeave(_) | Step::SignalLeave(_) | Step::RemoveMember(_) | Step::RemoveStray(_) => {

@@ -15,12 +15,14 @@ mod providers;
 mod ranges;
 mod recovery;
 mod repair;
+mod restarts;
 mod restored;
 mod security;
 mod stored_formats;
 mod take_over;
 mod tunnel;
 mod update_checks;
+mod user_data;
 
 use std::sync::Arc;
 
@@ -65,10 +67,16 @@ fn patch_machines(observed: &mut Observed, effects: &[Effect<crate::model::Actio
         let Effect::Patch { what, patch, .. } = effect else { continue };
         let Some(at) = observed.machines.iter().position(|it| it.name() == what.name) else { continue };
         let all = machine(observed, at).annotations_mut();
-        for (key, value) in patch["metadata"]["annotations"].as_object().unwrap() {
+        for (key, value) in patch["metadata"]["annotations"].as_object().into_iter().flatten() {
             all.remove(key);
             all.extend(value.as_str().map(|value| (key.clone(), value.to_owned())));
         }
+    }
+}
+
+fn give_logins(observed: &mut Observed) {
+    for machine in &mut observed.machines {
+        Arc::make_mut(machine.infrastructure.as_mut().unwrap()).fact.has_login = true;
     }
 }
 

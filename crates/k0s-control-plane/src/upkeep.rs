@@ -12,7 +12,9 @@ use workload::keys;
 
 use crate::messages::SLOW_JOIN;
 use crate::model::{Action, Observed};
-use crate::rules::{adoption, certificates, components, hosts, refused, tunnel, up_to_date, update_checks};
+use crate::rules::{
+    adoption, certificates, components, hosts, refused, restarts, tunnel, up_to_date, update_checks,
+};
 use crate::status::AVAILABLE_AFTER;
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
@@ -104,6 +106,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let waits = times
         .chain(of_rollouts)
         .chain(certificates::times(observed))
+        .chain(restarts::times(observed))
         .chain(hosts::times(observed))
         .chain(update_checks::times(observed))
         .chain(membership::deadlines(facts))

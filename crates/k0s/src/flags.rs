@@ -20,6 +20,10 @@ const BOOLEANS: [&str; 16] = [
     "-v",
 ];
 
+pub(crate) fn is_boolean(name: &str) -> bool {
+    BOOLEANS.contains(&name)
+}
+
 /// One flag of a command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flag<'a> {
@@ -55,7 +59,7 @@ pub fn flags<S: AsRef<str>>(arguments: &[S]) -> Vec<Flag<'_>> {
         found.push(match argument.split_once('=') {
             Some((name, value)) => Flag { name, value: Some(value) },
             None if argument.starts_with("-c/") => Flag { name: "-c", value: argument.get(2..) },
-            None if BOOLEANS.contains(&argument) => Flag { name: argument, value: None },
+            None if is_boolean(argument) => Flag { name: argument, value: None },
             None => Flag { name: argument, value: rest.next() },
         });
     }

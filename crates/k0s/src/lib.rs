@@ -11,6 +11,7 @@ mod bootstrap_secret;
 mod canonical;
 mod cluster_config;
 mod config_fields;
+mod config_patch;
 mod controller_flags;
 mod controllers;
 mod download;
@@ -28,6 +29,7 @@ mod node_ranges;
 mod notation;
 mod posix_words;
 mod ranges;
+mod refused_arguments;
 mod removed_flags;
 mod stacks;
 mod start_checks;
@@ -47,6 +49,7 @@ pub use bootstrap_secret::{CONTROLLER_USAGES, JOIN_LOG, JOIN_WITHDRAWN, bootstra
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
 pub use config_fields::{Flaw, is_host, unknown_fields};
+pub use config_patch::{apply_config_patch, config_patch};
 pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled, is_disabled};
 pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
@@ -65,6 +68,7 @@ pub use node_labels::{RefusedLabel, refused_labels};
 pub use notation::{Notation, in_notation};
 pub use posix_words::{SplitError, split_words};
 pub use ranges::Ranges;
+pub use refused_arguments::refused_arguments;
 pub use removed_flags::unknown_to_etcd_3_7;
 pub use stacks::Stacks;
 pub use start_checks::{DROP_INS, Survey, is_old_drop_in, needs_survey};

@@ -79,13 +79,13 @@ fn lists(arguments: &[String]) -> Vec<String> {
     usual.into_iter().chain(other).collect()
 }
 
-fn is_name(name: &str) -> bool {
+pub(crate) fn is_name(name: &str) -> bool {
     let Some((domain, name)) = name.split_once('/') else { return is_word(name) };
     let is_part = |part: &str| has_form(part, "-") && !part.contains(char::is_uppercase);
     domain.len() <= 253 && domain.split('.').all(is_part) && is_word(name)
 }
 
-fn is_word(text: &str) -> bool {
+pub(crate) fn is_word(text: &str) -> bool {
     text.len() <= 63 && has_form(text, "-_.")
 }
 

@@ -11,7 +11,7 @@ const ETCD_GATES: [(&str, &str); 6] = [
 ];
 
 /// Kubernetes 1.37 also removes `containerd` and `containerd-namespace`, but k0s builds its kubelet with these two.
-const OF_CADVISOR: [&str; 16] = [
+pub(crate) const OF_CADVISOR: [&str; 16] = [
     "application-metrics-count-limit",
     "boot-id-file",
     "container-hints",

@@ -9,6 +9,8 @@ pub const FEATURES: &[&str] = &[
     "k0smotron.io/recover-etcd",
     "k0smotron.io/grown-size",
     "k0smotron.io/data-volume",
+    "k0smotron.io/copied-data",
+    "spec.rollout.replaceFirstMachine",
     "spec.persistence.maxSize",
     "spec.storage.etcd.persistence.maxSize",
     "spec.podSecurity",

@@ -217,7 +217,13 @@ sections:
     value: *on
     effect: >-
       Releases a deleted Machine without asking its member to leave etcd. **A member that stays still counts towards quorum**,
-      so remove it yourself. **On the last controller with data, this erases the cluster's data.**
+      so remove it yourself. It never releases the last controller.
+  - name: k0smotron.io/discard-last-controller
+    place: *controller
+    value: the Machine's uid
+    effect: >-
+      Lets you delete the last controller, and releases it without a leave. **This erases the cluster's data**, unless that
+      is in an external database.
   - name: cluster.x-k8s.io/delete-machine
     place: *controller
     value: any
@@ -402,6 +408,14 @@ records:
 - k0smotron.io/snapshot-job
 - k0smotron.io/snapshot-record
 - k0smotron.io/storage-and-network
+- k0smotron.io/ca-keys-in-user-data
+- k0smotron.io/copied-data
+- k0smotron.io/keeps-cluster
+- k0smotron.io/node-local-config
+- k0smotron.io/proxy-namespace
+- k0smotron.io/renewal-not-before
+- k0smotron.io/restart
+- k0smotron.io/restarted
 - k0smotron.io/survey
 - k0smotron.io/survey-requested
 - k0smotron.io/stored-form
@@ -463,3 +477,5 @@ foreign:
 - runtime.cluster.x-k8s.io/pending-hooks
 - topology.cluster.x-k8s.io/owned
 - topology.internal.cluster.x-k8s.io/upgrade-step
+- machine.cluster.x-k8s.io/exclude-node-draining
+- machine.cluster.x-k8s.io/exclude-wait-for-node-volume-detach

@@ -90,7 +90,7 @@ fn the_cloud_templates_turn_the_safeguards_on() -> Result<()> {
                 "{file}: {object}"
             );
         }
-        let field = if file.ends_with("-hosted") { "maxSize" } else { "certificatesExpiryDays" };
+        let field = if file.ends_with("-hosted") { "maxSize" } else { "replaceFirstMachine" };
         ensure!(Value::from(all).to_string().contains(field), "{file} lacks {field}");
     }
     Ok(())

@@ -163,7 +163,7 @@ fn names_in_code() -> Result<BTreeSet<String>> {
         }
     }
     let policy = fs::read_to_string(manual::file("install/tenant-policy.yaml"))?;
-    let class = fs::read_to_string(manual::file("templates/clusterclass-k0smotron-remote.yaml"))?;
+    let class = fs::read_to_string(manual::file("templates/clusterclass-k0smotron-remote-2.yaml"))?;
     names.extend(class.split('"').filter(|it| is_qualified_name(it)).map(str::to_owned));
     let words = policy.split(|it: char| it.is_whitespace() || "'\"{:".contains(it));
     names.extend(words.filter(|it| is_qualified_name(it)).map(str::to_owned));

@@ -42,7 +42,7 @@ pub struct Controller<'a> {
     pub lease: Option<&'a LeaseFact>,
     /// Whether its k0s runs; `None` if it has no lease.
     pub liveness: Option<Liveness>,
-    /// Autopilot is updating it, so it may restart at any moment.
+    /// It may restart at any moment, by autopilot or over a login.
     pub updating: bool,
     /// Its update has had its time, and autopilot is still draining its Node.
     pub drain_is_blocked: bool,
@@ -78,7 +78,7 @@ impl<'a> Controller<'a> {
         let in_time = signal.and_then(Signal::restarts_until).is_some_and(|until| facts.now < until);
         let drain_is_blocked =
             !in_time && signal.is_some_and(Signal::is_draining) && liveness == Some(Liveness::Fresh);
-        let updating = in_time || drain_is_blocked;
+        let updating = in_time || drain_is_blocked || machine.restarting;
         Self { machine, role, member, control_node, lease, liveness, updating, drain_is_blocked }
     }
 

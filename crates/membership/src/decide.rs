@@ -4,22 +4,23 @@ use crate::controller::{Controller, Role};
 use crate::facts::{Facts, MachineFact, Record};
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
-use crate::{leave, orphans, repair, rollout, scale, update};
+use crate::{leave, orphans, repair, restart, rollout, scale, update};
 
 /// The next step:
 ///
 /// 1. The control plane is being deleted: workers go first, then all controllers at once, then the finalizer.
 /// 2. The creation of a Machine is complete or obsolete: remove its record.
-/// 3. A deleted Machine need not leave, because no cluster was founded or a user says so: release it.
+/// 3. A deleted Machine need not leave, because no cluster was founded or a user says so: release it. The last
+///    controller goes only if the user has confirmed that too (I-48).
 /// 4. A controller can join, has joined, has failed, has recovered or was updated: record that.
 /// 5. No cluster was founded: create the first Machine, once a former one is gone.
-/// 6. The members are not known: do nothing.
+/// 6. The members are not known: do nothing, but restart the only controller if that is due.
 /// 7. Controllers of deleted Machines leave, one at a time (`leave.rs`), and so do members of failed joins (`strays.rs`).
 /// 8. What is left of controllers without a Machine is removed (`orphans.rs`).
 /// 9. Unhealthy Machines are deleted, the most broken one first (`repair.rs`).
 /// 10. Machines are created or deleted, one at a time (`scale.rs`), also to replace outdated ones (`rollout.rs`).
 /// 11. The version is changed in place. While a Plan runs, rules 7 to 10 only repair (`update.rs`).
-/// 12. Controllers whose certificates expire soon are restarted, also by Plans (`restart.rs`).
+/// 12. Controllers are restarted for new certificates or a changed configuration, one at a time (`restart.rs`).
 pub fn decide(facts: &Facts) -> Step {
     if facts.deleting {
         return deletion(facts);
@@ -36,9 +37,13 @@ pub fn decide(facts: &Facts) -> Step {
     if !facts.initialized {
         return first_controller(facts);
     }
+    let is_let_go = |it: &&MachineFact| it.deletion.is_some() && it.skip_leave;
+    if let Some(last) = facts.machines.iter().filter(is_let_go).find(|it| is_last(facts, it)) {
+        return Step::Wait(Cause::LastController(last.name.clone()));
+    }
     match members {
         None if facts.machines.is_empty() => Step::Wait(Cause::AllLost),
-        None => Step::Wait(Cause::Unreachable),
+        None => restart::in_outage(facts).unwrap_or(Step::Wait(Cause::Unreachable)),
         Some(members) => update::beside_plan(&members, of_members(&members)),
     }
 }
@@ -107,8 +112,15 @@ fn release(facts: &Facts) -> Option<Step> {
     // Several Machines exist only after a cluster was founded, even if all records of that are lost.
     let unfounded = !facts.initialized && facts.machines.len() == 1;
     let mut held = facts.machines.iter().filter(|one| one.hook && one.deletion.is_some() && !one.paused);
-    let machine = held.find(|machine| unfounded || machine.skip_leave)?;
+    let machine = held.find(|machine| unfounded || (machine.skip_leave && !is_last(facts, machine)))?;
     Some(leave::without_leave(facts, machine))
+}
+
+/// Whether the cluster would end with this Machine, and no user has confirmed that.
+fn is_last(facts: &Facts, machine: &MachineFact) -> bool {
+    let has_joined = |it: &MachineFact| it.hook && matches!(it.record, Record::Joined(_));
+    let stays = |it: &MachineFact| has_joined(it) && !(it.deletion.is_some() && it.skip_leave);
+    has_joined(machine) && !machine.discard && !facts.machines.iter().any(stays)
 }
 
 fn record(facts: &Facts, members: Option<&Members>) -> Option<Step> {

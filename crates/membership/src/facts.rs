@@ -39,6 +39,8 @@ pub struct Facts {
     pub update: Option<String>,
     /// `None` if controllers cannot be restarted for new certificates.
     pub restarts: Option<Restarts>,
+    /// The Machines whose k0s is to be restarted over a login on their hosts, the most urgent one first.
+    pub restarts_by_login: Vec<String>,
     /// The beginning of the ids of our Plans.
     pub plan_prefix: String,
     /// When unhealthy Machines are replaced.
@@ -195,6 +197,10 @@ pub struct MachineFact {
     pub is_endpoint: bool,
     /// A user wants it to go without leaving etcd.
     pub skip_leave: bool,
+    /// A user wants that even if no other controller stays.
+    pub discard: bool,
+    /// Its infrastructure provider may be restarting its k0s.
+    pub restarting: bool,
     /// It is paused.
     pub paused: bool,
     /// Its failure domain.

@@ -1,4 +1,4 @@
-//! When a controller is restarted, so that k0s issues new certificates (I-30).
+//! When a controller is restarted, so that k0s issues new certificates (I-30) or reads a changed configuration (I-47).
 //!
 //! Each Plan names one controller. A Plan for all would restart the healthy ones again whenever one host fails.
 
@@ -39,12 +39,26 @@ impl Facts {
     }
 }
 
-/// The next step; `None` if no restart is due:
+/// The next step of the restarts over a login; `None` if none is due.
+pub fn by_login(members: &Members) -> Option<Step> {
+    let mut due = members.facts.restarts_by_login.iter().filter_map(|name| members.named(name));
+    let one = due.find(|one| one.role == Role::Voter)?;
+    Some(update::may_interrupt(members).map_or_else(Step::Wait, |()| Step::RestartByLogin(one.name())))
+}
+
+/// The only controller has no quorum to lose, and its configuration or its certificates may be why it does not answer.
+pub fn in_outage(facts: &Facts) -> Option<Step> {
+    let [only] = &facts.machines[..] else { return None };
+    let is_free = facts.lasting_outage && facts.hold.is_none() && !only.paused && !only.restarting;
+    (is_free && facts.restarts_by_login.contains(&only.name)).then(|| Step::RestartByLogin(only.name.clone()))
+}
+
+/// The next step of the restarts by autopilot; `None` if none is due:
 ///
 /// 1. An update could not begin either: wait.
 /// 2. The last Plan has not restarted its controller: wait, and then try the next controller.
 /// 3. Restart the most urgent one.
-pub fn next(members: &Members) -> Option<Step> {
+pub fn by_plan(members: &Members) -> Option<Step> {
     let facts = members.facts;
     let Restarts { digest, due } = facts.restarts.as_ref()?;
     let voters = due.iter().filter_map(|name| members.named(name)).filter(|one| one.role == Role::Voter);

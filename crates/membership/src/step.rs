@@ -54,6 +54,8 @@ pub enum Step {
     StartUpdate(u32),
     /// Create a Plan that only restarts it. So many attempts have failed before.
     Restart(String, u32),
+    /// Ask its infrastructure provider to restart its k0s.
+    RestartByLogin(String),
     /// Delete our Plan.
     CancelUpdate,
     /// Ask its member to leave.
@@ -141,6 +143,8 @@ pub enum Cause {
     Replacement,
     /// It has the only copy of the data.
     OnlyCopy(String),
+    /// It is deleted and annotated to go without leaving etcd, but no other controller would stay.
+    LastController(String),
     /// No controller leads k0s.
     NoLeader,
     /// It has just joined, and no Machine is deleted before this time.
@@ -161,7 +165,7 @@ pub enum Cause {
     RetriesExhausted(String),
     /// It is a replacement that has failed, and the next one is not created before this time.
     RetryPeriod(String, Timestamp),
-    /// Autopilot is updating it.
+    /// It is being updated or restarted.
     Updating(String),
     /// Our Plan is running.
     PlanRuns,

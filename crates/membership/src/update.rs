@@ -40,7 +40,8 @@ pub fn record(facts: &Facts) -> Option<Step> {
     Some(step(machine.name.clone()))
 }
 
-/// The next step, or that of the restarts if no controller is behind:
+/// The next step, or that of the restarts by autopilot if no controller is behind. Restarts over a login go first: the new k0s
+/// may exit on a flag that the same edit removes, and only a restart can be taken back.
 ///
 /// 1. Rollouts are paused or refused, or a controller does not work: wait.
 /// 2. There is a Plan of somebody else, or one for workers that does not give way yet: wait.
@@ -48,13 +49,14 @@ pub fn record(facts: &Facts) -> Option<Step> {
 /// 4. Create a Plan. It names all controllers, because autopilot checks the health of only those that it names.
 pub fn next(members: &Members) -> Option<Step> {
     let is_behind = members.with_role(Role::Voter).any(|one| one.machine.behind);
-    is_behind.then(|| start(members).unwrap_or_else(Step::Wait)).or_else(|| restart::next(members))
+    restart::by_login(members)
+        .or_else(|| is_behind.then(|| start(members).unwrap_or_else(Step::Wait)))
+        .or_else(|| restart::by_plan(members))
 }
 
-/// Whether a Plan may be created now.
-pub fn may_start(members: &Members) -> Result<(), Cause> {
-    let facts = members.facts;
-    if let Some(hold) = &facts.hold {
+/// Whether the cluster can do without any one controller for a moment, as well as it ever can.
+pub fn may_interrupt(members: &Members) -> Result<(), Cause> {
+    if let Some(hold) = &members.facts.hold {
         return Err(hold.clone());
     }
     members.is_complete()?;
@@ -62,9 +64,14 @@ pub fn may_start(members: &Members) -> Result<(), Cause> {
         // Beside a dead voter, each restart may cost the quorum.
         return Err(Cause::Dangling);
     }
-    if let Some(one) = members.with_role(Role::Voter).find(|one| one.machine.paused) {
-        return Err(Cause::Paused(one.name()));
-    }
+    let paused = members.with_role(Role::Voter).find(|one| one.machine.paused);
+    paused.map_or(Ok(()), |one| Err(Cause::Paused(one.name())))
+}
+
+/// Whether a Plan may be created now.
+pub fn may_start(members: &Members) -> Result<(), Cause> {
+    let facts = members.facts;
+    may_interrupt(members)?;
     if let Some(one) = members.with_role(Role::Voter).find(|one| one.control_node.is_none()) {
         return Err(Cause::NoControlNode(one.name()));
     }
@@ -130,6 +137,7 @@ pub fn beside_plan(members: &Members, step: Step) -> Step {
         | Step::AskToLeave(name)
         | Step::SignalLeave(name) => Some(!members.named(name).is_some_and(Controller::is_alive)),
         Step::RemoveMember(_) | Step::RemoveStray(_) => Some(true),
+        Step::RestartByLogin(_) => Some(false),
         Step::Create(_) => Some(facts.own_plan().is_none() && Some(facts.active().count()) < facts.replicas),
         _ => None,
     };

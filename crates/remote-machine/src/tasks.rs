@@ -29,6 +29,8 @@ pub enum Work {
     Probe,
     /// Ask why k0s fails, and what an update needs to know.
     Check,
+    /// Restart k0s for the control plane.
+    Restart,
     /// Clean the host.
     CleanUp,
 }
@@ -78,6 +80,11 @@ pub enum State {
         /// What a pending update has asked for.
         #[serde(default)]
         survey: Option<Answer>,
+    },
+    /// A restart of k0s has ended.
+    Restarted {
+        /// How.
+        answer: api::records::restart::Answer,
     },
     /// The host is clean.
     Cleaned {

@@ -44,7 +44,7 @@ impl Sts {
         let attempts = async {
             for pause in PAUSES {
                 match self.attempt(form).await {
-                    Err(NoSession { may_pass: true, .. }) => clock::sleep(pause).await,
+                    Err(failure) if failure.is_repeated() => clock::sleep(pause).await,
                     answer => return answer,
                 }
             }

@@ -99,6 +99,12 @@ impl Session {
 }
 
 impl NoSession {
+    /// Whether the request is sent again. AWS now and then refuses a valid token, because it has failed to fetch the keys
+    /// of the issuer.
+    pub fn is_repeated(&self) -> bool {
+        self.may_pass || self.detail.starts_with("HTTP 400 InvalidIdentityToken")
+    }
+
     fn of_answer(status: u16, body: &str) -> Self {
         let text = |name| {
             let text = unescaped(element(body, name)?);

@@ -236,6 +236,12 @@ impl WorkloadCluster {
         found.await.map(|namespace| namespace.metadata.uid.unwrap_or_default())
     }
 
+    /// The version that an API server reports.
+    pub async fn version(&self) -> Reach<String> {
+        let found = self.ask("read the version", |client| async move { client.apiserver_version().await });
+        found.await.map(|it| it.git_version)
+    }
+
     /// Its Nodes, read now. To wait for a change, use [`crate::WorkloadClusters::follow_nodes`].
     pub async fn nodes(&self) -> Reach<Vec<NodeFact>> {
         let found = self.ask("list the nodes", |client| async move {

@@ -15,6 +15,7 @@ mod clusters;
 mod connect;
 mod content;
 mod controllers;
+mod copy;
 mod follow;
 mod from_go;
 mod handshake;

@@ -4357,6 +4357,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -7919,6 +7924,11 @@ spec:
                       The value of the annotation `k0smotron.io/reinitialize` that starts a restore
                       of `spec.restore.snapshot`.
                     type: string
+                  confirmationToKeepIdentity:
+                    description: |-
+                      The value that starts it as a migration instead of a copy: the cluster gets the CAs and Nodes of an original that
+                      still exists.
+                    type: string
                   observedGeneration:
                     description: The `metadata.generation` of the spec that this is based on.
                     format: int64
@@ -8100,8 +8110,9 @@ spec:
                 minLength: 1
                 type: string
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -8212,7 +8223,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)"
     served: true
     storage: true
     subresources:
@@ -8268,8 +8279,9 @@ spec:
                 - name
                 type: object
               expiry:
-                default: 0s
-                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                description: |-
+                  How long the token is valid, e.g. `1h30m`; with `0s` it never expires. Default `24h` for a worker, and `1h` for a
+                  controller.
                 type: string
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
@@ -8361,7 +8373,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterRef == oldSelf.value().spec.clusterRef)"
     served: true
     storage: false
     subresources:
@@ -9364,6 +9376,37 @@ metadata:
   name: k0smotron-view
   labels:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+rules:
+- apiGroups:
+  - k0smotron.io
+  resources:
+  - jointokenrequests
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - remoteclusters
+  - remoteclustertemplates
+  verbs:
+  - get
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: k0smotron-reader
+  labels:
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: manager

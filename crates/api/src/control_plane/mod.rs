@@ -125,14 +125,20 @@ pub struct MachineRollout {
     /// Machines are replaced before something expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<RolloutBefore>,
-    /// Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
-    /// false.
+    /// What follows a change of the part of the k0s configuration that k0s reads only at its start. By default it reaches
+    /// all controllers, by a restart of k0s where possible, and otherwise by new Machines. With true, every difference
+    /// replaces Machines. With false, only new Machines get the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_node_local_config: Option<bool>,
     /// Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
     /// needs the label `cluster.x-k8s.io/cluster-name`. Default false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_referenced_content: Option<bool>,
+    /// Whether the Machine that initializes or restores the cluster is replaced once, and the others get no key of a CA
+    /// in their bootstrap data. Set it where the infrastructure keeps user data readable, as clouds do. It has no effect
+    /// on Machines that exist. Default false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replace_first_machine: Option<bool>,
 }
 
 /// When Machines are replaced before something expires.

@@ -18,6 +18,12 @@ pub(crate) fn make_schema_of_v1beta1(kind: &Kind, root: &mut Value) {
         }
         complete(place, *part);
     }
+    for rule in root.get_mut(RULES).and_then(Value::as_array_mut).into_iter().flatten() {
+        if kind.former.iter().any(|(_, part)| *part == Part::Token) {
+            rule["rule"] =
+                rule["rule"].as_str().unwrap_or_default().replace("clusterName", "clusterRef").into();
+        }
+    }
     rename_in_texts(kind, root);
 }
 

@@ -111,7 +111,19 @@ impl<'a> HostSpec<'a> {
     /// The advice of admission about `args`, `downloadURL` and `files`. `spec` is the path of the spec.
     pub(crate) fn advice(&self, spec: &str, role: k0s::Role) -> Vec<String> {
         let labels = Self::label_advice(spec, role, &self.words());
-        self.unexpanded(spec).into_iter().chain(self.drop_in_advice(spec)).chain(labels).collect()
+        let arguments = Self::argument_advice(spec, role, &self.words());
+        self.unexpanded(spec)
+            .into_iter()
+            .chain(self.drop_in_advice(spec))
+            .chain(labels)
+            .chain(arguments)
+            .collect()
+    }
+
+    /// A warning for each other argument on which k0s or the kubelet exits. `spec` is the path of the spec.
+    pub fn argument_advice(spec: &str, role: k0s::Role, words: &[String]) -> Vec<String> {
+        let refused = k0s::refused_arguments(role, words).into_iter().take(ValidationError::MOST);
+        refused.map(|why| format!("{spec}.args: {why}")).collect()
     }
 
     /// A warning for each label among these arguments on which the kubelet exits. `spec` is the path of the spec.

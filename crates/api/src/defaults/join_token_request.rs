@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use crate::join_token_request::JoinTokenRequestSpec;
+use crate::join_token_request::{JoinRole, JoinTokenRequestSpec};
 
 impl JoinTokenRequestSpec {
     /// How long the token is valid; zero means for ever. `None` if `expiry` is not a duration.
     pub fn lifetime(&self) -> Option<Duration> {
         match self.expiry.as_deref() {
-            None | Some("") => Some(Duration::ZERO),
+            // A controller's token leads to the key of the CA.
+            None | Some("") if self.role == Some(JoinRole::Controller) => Some(Duration::from_hours(1)),
+            None | Some("") => Some(Duration::from_hours(24)),
             Some(text) => crate::duration::parse(text),
         }
     }
@@ -39,8 +41,13 @@ mod tests {
     }
 
     #[test]
-    fn h_46_no_expiry_and_zero_mean_for_ever() {
-        for never in ["", "0", "0s", "0h0m"] {
+    fn h_46_only_zero_means_for_ever() {
+        for (role, hours) in [(None, 24), (Some(JoinRole::Worker), 24), (Some(JoinRole::Controller), 1)] {
+            let spec = JoinTokenRequestSpec { role, ..Default::default() };
+            assert_eq!(spec.lifetime(), Some(Duration::from_hours(hours)));
+        }
+        assert_eq!(lifetime(""), Some(Duration::from_hours(24)));
+        for never in ["0", "0s", "0h0m"] {
             assert_eq!(lifetime(never), Some(Duration::ZERO), "{never}");
         }
     }

@@ -63,7 +63,7 @@ pub struct HostedClusterStatus {
     pub template: Option<TemplateStatus>,
     /// What a restore asks of the user. It is present with the condition `Restoring`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub restore: Option<crate::restore::RestoreStatus>,
+    pub restore: Option<Box<crate::restore::RestoreStatus>>,
     /// Why a new version is not followed: `OldKubelets`, `WakingUp` or `Other`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrade_blocked_by: Option<String>,

@@ -227,7 +227,7 @@ reasons! {
     }
 
     condition components_healthy "ControlPlaneComponentsHealthy" {
-        tells: "Whether the scheduler, the controller manager and konnectivity work; it is present while a replica is Ready.",
+        tells: "Whether the scheduler, the controller manager, konnectivity, CoreDNS and kube-proxy work; it is present while a replica is Ready.",
 
         HEALTHY "Healthy" {
             meaning: "No component that could be checked is failing.",
@@ -249,8 +249,12 @@ reasons! {
             meaning: "The API server cannot reach Ready Nodes, so logs, exec and webhooks fail.",
             next: "The controller checks again every minute.",
             remedy: "Check that the workload cluster's konnectivity-agent pods in kube-system are running, \
-                     and that the workers can reach the konnectivity port through your firewalls and load \
-                     balancer.",
+                     and open the port that the message names in your firewalls and load balancer.",
+        }
+        ADD_ON_UNHEALTHY "AddOnUnhealthy" {
+            meaning: "CoreDNS or kube-proxy cannot start on a Node, so pods may not reach Services.",
+            next: "The controller checks again every minute.",
+            remedy: "Provide the image that the message names, or correct the error in the pod's log.",
         }
         INSPECTION_FAILED "InspectionFailed" {
             meaning: "The manager cannot check the components, because no API server answers its health \
@@ -795,7 +799,7 @@ reasons! {
         }
         STARTING "Starting" {
             meaning: "The pods start with the restored data.",
-            next: "The restore ends when an API server is Ready.",
+            next: "The restore ends when an API server is Ready, and a copy has lost the original's Nodes and tokens.",
             remedy: "",
         }
         RESTORED "Restored" {

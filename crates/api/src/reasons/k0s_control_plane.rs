@@ -264,16 +264,22 @@ reasons! {
                      that no PodDisruptionBudget blocks the drain.",
         }
         WAITING_FOR_RESTART "WaitingForRestart" {
-            meaning: "Autopilot is restarting a controller to renew its certificates.",
+            meaning: "A controller is restarting, to renew its certificates or to read a changed configuration.",
             next: "The next controller follows when all work again.",
             remedy: "",
         }
         RESTART_FAILED "RestartFailed" {
-            meaning: "A restart to renew certificates has failed or is blocked.",
+            meaning: "The restart of a controller has failed or is blocked.",
             next: "The manager tries again later.",
-            remedy: "Before the certificates expire, check that the host can download its k0s version, and \
-                     that no PodDisruptionBudget blocks the drain. See \"Restarts on machines\" in \
-                     docs/certificates.md.",
+            remedy: "Remove the cause that the message names. A restart by autopilot needs a host that can download \
+                     its k0s version, and no PodDisruptionBudget that blocks the drain. See \"Restarts on \
+                     machines\" in docs/certificates.md.",
+        }
+        CONFIG_TAKEN_BACK "ConfigTakenBack" {
+            meaning: "A controller did not work with the changed configuration, so it has its former one.",
+            next: "No other controller is restarted for this change.",
+            remedy: "Correct spec.k0sConfigSpec.k0s. If the cause was on the host, remove the annotation \
+                     k0smotron.io/restart from the Machine, which tries the change again.",
         }
         WAITING_FOR_RESTORE "WaitingForRestore" {
             meaning: "A Snapshot is being restored, or a new cluster waits for that.",
@@ -399,12 +405,6 @@ reasons! {
             remedy: "Run `systemctl restart k0scontroller` on the host, and wait until the controller is \
                      healthy. Then record the restart with the `kubectl annotate` command in the message. \
                      Repeat that for each controller.",
-        }
-        REPLACEMENT_NEEDED "ReplacementNeeded" {
-            meaning: "The certificates of a controller expire soon, and this control plane renews them only by replacing Machines.",
-            next: "When the certificates expire, the controller stops serving the API.",
-            remedy: "Set spec.rollout.after to the current time. To replace the Machines every year, set \
-                     spec.rollout.before.certificatesExpiryDays.",
         }
     }
 
@@ -541,8 +541,9 @@ reasons! {
             remedy: "",
         }
         PENDING "Pending" {
-            meaning: "The k0s configuration has not been sent to the running cluster yet.",
-            next: "The manager sends it when the spec is valid and the API server answers.",
+            meaning: "The k0s configuration has not reached the running cluster or all its controllers yet.",
+            next: "The manager sends it when the spec is valid and the API server answers. For settings that k0s reads \
+                   only at its start, it restarts or replaces the controllers.",
             remedy: "",
         }
         FAILED "Failed" {
@@ -564,11 +565,11 @@ reasons! {
                      replace the workers. See \"Moving to another endpoint\" in docs/endpoint.md.",
         }
         NODE_LOCAL_DRIFT "NodeLocalDrift" {
-            meaning: "A setting has changed that k0s reads only from the configuration file on each \
-                      controller's host.",
-            next: "Only new Machines get the new setting.",
-            remedy: "To replace the controllers now, set spec.rollout.after to the current time. To replace \
-                     them after every such change, set spec.rollout.includeNodeLocalConfig to true.",
+            meaning: "The configuration file on a controller's host differs from the spec. The difference is older \
+                      than this manager, comes from the Cluster, or spec.rollout.includeNodeLocalConfig is false.",
+            next: "New Machines get the spec. Unless that field is false, so do the others with the next change of \
+                   such a setting.",
+            remedy: "To replace the controllers now, set spec.rollout.after to the current time.",
         }
     }
 
@@ -806,13 +807,20 @@ reasons! {
         }
         CERTIFICATES_EXPIRING "CertificatesExpiring" {
             meaning: "The certificates that k0s issued on a controller expire soon.",
-            next: "The controllers are restarted in turn, unless the message says why not.",
+            next: "The controllers are restarted or replaced in turn, unless the message says why not.",
             remedy: "If the condition CertificatesRenewed is False, follow its remedy.",
         }
         RESTART_STARTED "RestartStarted" {
-            meaning: "The manager has created an autopilot Plan that restarts one controller.",
-            next: "Its k0s issues new certificates when it starts.",
+            meaning: "The manager has begun the restart of one controller, by autopilot or over SSH.",
+            next: "Its k0s reads its configuration and issues new certificates when it starts.",
             remedy: "",
+        }
+        KEYS_IN_USER_DATA "KeysInUserData" {
+            meaning: "The user data of a controller has the key of a CA. Whoever can read it in the infrastructure \
+                      provider's API, or from a pod in the host's network, can become an administrator of the cluster.",
+            next: "The keys stay there as long as the Machine exists.",
+            remedy: "Set spec.rollout.replaceFirstMachine to true, and spec.rollout.after to the current time. If the \
+                     Machines cannot be replaced, restrict who may read their user data.",
         }
         TEMPORARY_COPY_LEFT "TemporaryCopyLeft" {
             meaning: "The encrypted copy that a restore stores for the first controller could not be deleted.",

@@ -115,6 +115,11 @@ reasons! {
     }
 
     events {
+        DRAIN_SKIPPED "DrainSkipped" {
+            meaning: "The Machine is being deleted, and its Node has been unreachable for ten minutes.",
+            next: "Cluster API deletes the host and the Node without evicting its pods.",
+            remedy: "",
+        }
         NODE_LINKED "NodeLinked" {
             meaning: "The Node of the Machine gets its provider ID or its label.",
             next: "Cluster API finds the Node by the provider ID.",

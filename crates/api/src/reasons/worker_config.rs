@@ -129,8 +129,8 @@ reasons! {
         }
         ENDPOINT_CHANGED "EndpointChanged" {
             meaning: "The token of a worker leads to a former endpoint of the Cluster, and the worker has not joined.",
-            next: "The bootstrap data is not updated, so the host joins only if the previous address still \
-                   works.",
+            next: "A host joins only if the previous address still works. A MachinePool gets the new one with its next \
+                   token.",
             remedy: "Replace the Machine. For a MachinePool, annotate the Secret of the bootstrap data with \
                      k0smotron.io/bootstrap-inputs=outdated, so that the data is generated again.",
         }
@@ -185,6 +185,11 @@ reasons! {
             next: "The kubelet exits, so no Node appears.",
             remedy: "Correct the label in spec.args, or move a node-role label to the Machine's labels, from \
                      which Cluster API copies it to the Node. Then replace the Machine.",
+        }
+        ARGUMENT_REFUSED "ArgumentRefused" {
+            meaning: "The field args has a flag, a value or a taint that k0s or the kubelet refuses.",
+            next: "No Node appears.",
+            remedy: "Correct spec.args as the message says, and replace the Machine.",
         }
         USER_DATA_INVALID "UserDataInvalid" {
             meaning: "The cloud-config in customUserDataRef is not YAML that the host can read.",

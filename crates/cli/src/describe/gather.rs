@@ -12,10 +12,13 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::api::{ApiResource, ListParams};
 use serde_json::Value;
 
-use crate::find::{Target, find};
-use crate::management::{Management, kind, our_kind};
+use crate::find::{Found, Target, find};
+use crate::management::{Management, kind, our_kind, refusal};
 use crate::object::{members_of, name, parts_of, text};
 use crate::output;
+
+const ASK_FOR_READER: &str =
+    "you may not read the cluster's own objects; ask for the ClusterRole k0smotron-reader";
 
 /// What exists of a cluster.
 #[derive(Default)]
@@ -24,6 +27,8 @@ pub struct Gathered {
     pub cluster: Option<Value>,
     /// The `k0smotron.io` Cluster.
     pub hosted: Option<Value>,
+    /// The name of a `k0smotron.io` Cluster of which only the pods may be read.
+    pub hidden: Option<String>,
     /// Everything else.
     pub others: Vec<Value>,
     /// Why some of it could not be read.
@@ -53,13 +58,19 @@ impl<'a> Index<'a> {
 }
 
 pub async fn gather(management: &Management, target: &Target) -> Result<Gathered> {
-    let found = find(management, target).await?;
+    let (found, is_hidden) = match find(management, target).await {
+        // The role `view` may read no cluster, but the pods of a hosted one.
+        Err(error) if refusal(&error) == Some(403) => {
+            (Found { unreadable: Some(error), ..Found::default() }, true)
+        }
+        found => (found?, false),
+    };
     let list =
         |kind: ApiResource, which: ListParams| async move { management.select(&kind, &which).await }.boxed();
     let labelled = |labels: String| ListParams::default().labels(&labels);
     let mut reads: Vec<BoxFuture<Result<Vec<Value>>>> =
         vec![list(kind::<api::Snapshot>(), ListParams::default())];
-    if found.hosted.is_some() {
+    if found.hosted.is_some() || is_hidden {
         reads.extend(
             [kind::<Pod>(), kind::<StatefulSet>()].map(|it| list(it, labelled(parts_of(&target.name)))),
         );
@@ -93,6 +104,13 @@ pub async fn gather(management: &Management, target: &Target) -> Result<Gathered
             Ok(objects) => gathered.others.extend(objects),
             Err(error) => gathered.unreadable.push(output::cause(&error)),
         }
+    }
+    if let Some(error) = found.unreadable.filter(|_| is_hidden) {
+        if gathered.of_kind("StatefulSet").next().is_none() {
+            return Err(error.context(ASK_FOR_READER));
+        }
+        gathered.unreadable.push(ASK_FOR_READER.to_owned());
+        gathered.hidden = Some(target.name.clone());
     }
     Ok(Gathered { cluster: found.cluster, hosted: found.hosted, now: reconcile::clock::now(), ..gathered })
 }

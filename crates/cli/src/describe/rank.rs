@@ -41,6 +41,7 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
             "NodeSilent",
             "SchedulerUnhealthy",
             "ControllerManagerUnhealthy",
+            "AddOnUnhealthy",
         ],
     ),
     (Rank::Outage, &["ConnectionDown", "NoReadyReplicas"]),
@@ -61,7 +62,6 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
             "QuorumInOnePlace",
             "UnevenlySpread",
             "RestartNeeded",
-            "ReplacementNeeded",
             "AlmostFull",
             "Insecure",
             "NotUpToDate",
@@ -80,6 +80,8 @@ impl Rank {
             None if reason == "K0sFailing" && NO_ANSWER.iter().any(|it| why.contains(it)) => Self::Symptom,
             // A Service that does not exist yet needs no load balancer. Whatever holds it back has a finding of its own.
             None if reason == "WaitingForAddress" && why.ends_with("is being created") => Self::Progress,
+            // What holds an upgrade up has a finding of its own.
+            None if reason == "ClusterUpgrading" => Self::Progress,
             None if needs_user => Self::Cause,
             None => Self::Progress,
         }

@@ -4,7 +4,7 @@ use api::time_to_live::{TimeToLive, is_protected};
 use cluster_api::names::{LABEL_CONTROL_PLANE, LABEL_DEPLOYMENT_NAME, LABEL_POOL_NAME};
 use jiff::Timestamp;
 use serde::Serialize;
-use serde_json::{Value, from_value};
+use serde_json::{Value, from_value, json};
 
 use super::gather::{Gathered, Index};
 use super::rank::Rank;
@@ -95,7 +95,10 @@ pub fn of(gathered: &Gathered) -> Report {
             let time_to_live = from_value(it.clone()).map(|cluster| TimeToLive::of_cluster(&cluster));
             with_time_to_live(cluster(gathered, it, hosted), time_to_live)
         }
-        None => hosted.unwrap_or_default(),
+        None => hosted.unwrap_or_else(|| {
+            let hidden = json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": {"name": gathered.hidden}});
+            Part { parts: pods::parts(gathered).collect(), ..Part::leaf(&hidden, "only its pods are known".into(), []) }
+        }),
     };
     causes::choose(&mut cluster);
     let cluster = super::backups::add(gathered, cluster);

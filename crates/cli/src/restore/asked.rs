@@ -18,9 +18,10 @@ fn message(control_plane: &Value) -> &str {
 }
 
 /// The value of the annotation that the manager offers.
-pub fn confirmation(control_plane: &Value) -> Option<&str> {
+pub fn confirmation(control_plane: &Value, keeps_identity: bool) -> Option<&str> {
     if let Some(status) = status(control_plane) {
-        return status["confirmation"].as_str();
+        let of_migration = status["confirmationToKeepIdentity"].as_str().filter(|_| keeps_identity);
+        return of_migration.or(status["confirmation"].as_str());
     }
     let rest = message(control_plane).rsplit_once(&format!("{REINITIALIZE}="))?.1;
     rest.split(|it: char| !it.is_ascii_alphanumeric()).next().filter(|it| !it.is_empty())

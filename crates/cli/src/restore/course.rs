@@ -42,6 +42,8 @@ enum Stage {
 
 #[derive(Default)]
 pub struct Course {
+    /// The user wants a migration where the manager offers a copy first.
+    pub keeps_identity: bool,
     stage: Stage,
     confirmed: Option<String>,
 }
@@ -72,7 +74,7 @@ impl Course {
             return Next::Wait(failure.map_or_default(step));
         }
         let (reason, message) = (text(shown, "/reason"), text(shown, "/message"));
-        let offered = super::asked::confirmation(control_plane);
+        let offered = super::asked::confirmation(control_plane, self.keeps_identity);
         // Until the manager sees the annotation, `Restored` is about an earlier restore.
         let has_run = match &self.confirmed {
             Some(confirmed) => offered != Some(confirmed),

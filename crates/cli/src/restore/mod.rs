@@ -41,6 +41,10 @@ pub struct Options {
     /// Also delete, without asking, PVCs, pods or controller Machines that may hold data that no Snapshot has
     #[arg(long)]
     discard_unsaved: bool,
+    /// Give a new hosted cluster the CAs and Nodes of an original that still exists, to replace that. By default it is a copy
+    /// with its own
+    #[arg(long)]
+    keep_identity: bool,
     /// How long to wait until the API is back
     #[arg(long, default_value = "30m", value_parser = api::time_to_live::parse)]
     timeout: Duration,
@@ -92,6 +96,7 @@ fn choose<'a>(snapshots: &'a [Value], cluster: &str, from: &str) -> Result<&'a V
 
 async fn follow(management: &Management, control_plane: &ControlPlane, options: &Options) -> Result<()> {
     let (cluster, mut course, mut progress) = (&options.name.name, Course::default(), Progress::default());
+    course.keeps_identity = options.keep_identity;
     let mut has_discarded = false;
     loop {
         let next = management.watch(&control_plane.kind, &control_plane.object, |state| {

@@ -112,16 +112,24 @@ fn only_the_named_volumes_are_deleted_and_only_once() {
     state["status"]["conditions"][0]["message"] = json!(format!(
         "save what you need and run: kubectl delete pvc -n kmc-prod data-kmc-a-0; to restore, set {REINITIALIZE}=a1"
     ));
-    assert_eq!((chosen(&state), asked::confirmation(&state)), ([true, true, false, false], Some("a1")));
+    assert_eq!(
+        (chosen(&state), asked::confirmation(&state, false)),
+        ([true, true, false, false], Some("a1"))
+    );
     state["status"]["restore"] = json!(api::restore::RestoreStatus {
         observed_generation: Some(2),
         confirmation: Some("a2".into()),
+        confirmation_to_keep_identity: Some("a3".into()),
         awaited_deletions: vec![api::restore::AwaitedDeletion {
             name: "data-kmc-a-0".into(),
             uid: "old".into()
         }],
     });
-    assert_eq!((chosen(&state), asked::confirmation(&state)), ([true, false, false, false], Some("a2")));
+    assert_eq!(
+        (chosen(&state), asked::confirmation(&state, false)),
+        ([true, false, false, false], Some("a2"))
+    );
+    assert_eq!(asked::confirmation(&state, true), Some("a3"));
 }
 
 #[test]

@@ -1,15 +1,19 @@
 //! Whether the API server reaches a kubelet, as it must for logs and exec.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use serde_json::Value;
 
-use super::questions::{get, get_text, list, text};
+use super::questions::{get, get_within, list, text};
 
 /// So many Nodes are tried, because one may just have died.
 const MOST_TRIED: usize = 2;
+/// An agent waits five seconds for a kubelet, and only its error tells that it is connected.
+const PATIENCE: Duration = Duration::from_secs(12);
+const NO_AGENT: &str = "No agent available";
 /// An agent may take this long to pull its image.
 const START_LIMIT: SignedDuration = SignedDuration::from_mins(5);
 
@@ -53,16 +57,16 @@ pub(super) async fn check(client: &Client, known: &mut Known, now: Timestamp) ->
                 return Some(Ok(()));
             }
             Err(failure) if known.is_alive(&node, renewed(client, &node).await?, now) => {
-                error = Some(failure);
+                error = Some((node, failure));
             }
             Err(_) => {}
         }
     }
-    let Some(error) = error else { return Some(Ok(())) };
+    let Some((node, error)) = error else { return Some(Ok(())) };
     let agents =
         get(client, "/api/v1/namespaces/kube-system/pods?limit=5&labelSelector=k8s-app%3Dkonnectivity-agent")
             .await?;
-    let cause = cause(&error, &agents["items"], now)?;
+    let cause = cause(&node, &error, &agents["items"], now)?;
     Some(Err(workload::one_line(&format!("logs, exec and webhooks fail, because {cause}"))))
 }
 
@@ -79,13 +83,18 @@ async fn renewed(client: &Client, node: &str) -> Option<Timestamp> {
     text(&lease?["spec"]["renewTime"]).parse().ok()
 }
 
-/// Any other error comes from the kubelet or its host, and so has passed through the tunnel.
 async fn reach(client: &Client, node: &str) -> Result<(), String> {
-    match get_text(client, &format!("/api/v1/nodes/{node}/proxy/healthz")).await {
+    match get_within(PATIENCE, client, &format!("/api/v1/nodes/{node}/proxy/healthz")).await {
         None => Err(String::new()),
-        Some(Err(error)) if error.contains("No agent available") || is_of_server(&error) => Err(error),
+        Some(Err(error)) if is_on_the_way(&error) => Err(error),
         Some(_) => Ok(()),
     }
+}
+
+/// Any other error is an answer of the kubelet.
+fn is_on_the_way(error: &str) -> bool {
+    is_of_server(error)
+        || [NO_AGENT, "dial", "timeout", "deadline exceeded"].iter().any(|it| error.contains(it))
 }
 
 fn is_of_server(error: &str) -> bool {
@@ -93,9 +102,14 @@ fn is_of_server(error: &str) -> bool {
 }
 
 /// Cause and remedy, unless the agents are still starting.
-fn cause(error: &str, agents: &Value, now: Timestamp) -> Option<String> {
+fn cause(node: &str, error: &str, agents: &Value, now: Timestamp) -> Option<String> {
     if is_of_server(error) {
         return Some("the konnectivity server does not run; find its error in the log of k0s".to_owned());
+    }
+    if !error.contains(NO_AGENT) {
+        return Some(format!(
+            "the kubelet of Node {node} cannot be reached; let the cluster's Nodes and pods connect to port 10250 of that Node"
+        ));
     }
     let states = list(agents).map(|pod| (pod, &pod["status"]["containerStatuses"][0]["state"]));
     if let Some((pod, _)) =
@@ -114,9 +128,13 @@ fn cause(error: &str, agents: &Value, now: Timestamp) -> Option<String> {
                 .unwrap_or_default()
         };
         let (host, port) = (argument("--proxy-server-host="), argument("--proxy-server-port="));
-        return Some(format!(
-            "no konnectivity agent is connected; let the workers reach port {port} of {host}, through firewalls and the load balancer"
-        ));
+        // With node-local load balancing, the agents connect to a proxy on their own Node.
+        let way = if ["localhost", "127.0.0.1", "::1"].contains(&host) {
+            "the konnectivity port of each controller, by default 8132, through firewalls".to_owned()
+        } else {
+            format!("port {port} of {host}, through firewalls and the load balancer")
+        };
+        return Some(format!("no konnectivity agent is connected; let the workers reach {way}"));
     }
     let is_young = |pod: &Value| {
         text(&pod["metadata"]["creationTimestamp"])
@@ -137,13 +155,29 @@ fn an_agent_that_is_still_starting_is_no_fault() {
             "spec": {"containers": [container]},
             "status": {"containerStatuses": [{"state": state}]},
         }]);
-        cause("No agent available", &agents, start + SignedDuration::from_mins(minutes)).unwrap_or_default()
+        cause("a", NO_AGENT, &agents, start + SignedDuration::from_mins(minutes)).unwrap_or_default()
     };
     let waiting = |reason| serde_json::json!({"waiting": {"reason": reason}});
     assert_eq!(of(waiting("ContainerCreating"), 4), "");
     assert!(of(waiting("ContainerCreating"), 5).contains("has started"));
     assert!(of(waiting("ImagePullBackOff"), 0).contains("the image typo"));
     assert!(of(serde_json::json!({"running": {}}), 0).contains("port 8132 of lb"));
+}
+
+#[test]
+fn a_blocked_kubelet_is_neither_healthy_nor_a_missing_agent() {
+    let container =
+        serde_json::json!({"args": ["--proxy-server-host=localhost", "--proxy-server-port=7132"]});
+    let agents = serde_json::json!([{
+        "spec": {"containers": [container]}, "status": {"containerStatuses": [{"state": {"running": {}}}]},
+    }]);
+    let of = |error: &str| cause("w1", error, &agents, Timestamp::UNIX_EPOCH).unwrap();
+    for end in ["i/o timeout", "connect: connection refused", "connect: no route to host"] {
+        let error = format!("error trying to reach service: dial tcp 192.0.2.7:10250: {end}");
+        assert!(is_on_the_way(&error) && of(&error).contains("Node w1 cannot be reached"), "{end}");
+    }
+    assert!(of("").contains("10250") && !is_on_the_way("Forbidden (user=kubernetes, verb=get)"));
+    assert!(of(NO_AGENT).contains("each controller, by default 8132"));
 }
 
 #[test]

@@ -14,9 +14,18 @@ use crate::{Acceptance, Answer, Component};
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The body of an answer or the message of an error; `None` if there is no answer in time.
-pub(super) async fn get_text(client: &Client, path: &str) -> Option<Result<String, String>> {
+async fn get_text(client: &Client, path: &str) -> Option<Result<String, String>> {
+    get_within(PATIENCE, client, path).await
+}
+
+/// The same with another time limit.
+pub(super) async fn get_within(
+    limit: Duration,
+    client: &Client,
+    path: &str,
+) -> Option<Result<String, String>> {
     let request = http::Request::get(path).body(Vec::new()).ok()?;
-    match tokio::time::timeout(PATIENCE, Box::pin(client.request_text(request))).await.ok()? {
+    match tokio::time::timeout(limit, Box::pin(client.request_text(request))).await.ok()? {
         Ok(text) => Some(Ok(text)),
         Err(kube::Error::Api(status)) => Some(Err(status.message)),
         Err(_) => None,

@@ -10,7 +10,7 @@ use kube::Client;
 use reconcile::{Key, clock};
 use workload::{Access, Handshake, Way, WorkloadClusters};
 
-use super::{Lapse, Replica, State, Subject, konnectivity, lock, questions};
+use super::{Lapse, Replica, State, Subject, add_ons, konnectivity, lock, questions};
 use crate::history::{OFTEN, SELDOM};
 use crate::{ANY_REPLICA, Acceptance, Answer, Contact, Findings};
 
@@ -25,13 +25,14 @@ pub(super) struct Checker {
     ways: BTreeMap<String, Way>,
     nodes: konnectivity::Known,
     konnectivity: Lapse,
+    add_ons: Lapse,
     endpoint: Lapse,
 }
 
 impl Checker {
     pub fn new(workloads: WorkloadClusters) -> Self {
-        let (nodes, konnectivity, endpoint) = Default::default();
-        Self { workloads, access: None, ways: BTreeMap::new(), nodes, konnectivity, endpoint }
+        let (nodes, konnectivity, add_ons, endpoint) = Default::default();
+        Self { workloads, access: None, ways: BTreeMap::new(), nodes, konnectivity, add_ons, endpoint }
     }
 
     /// This sends a request only if the kubeconfig has changed.
@@ -57,9 +58,10 @@ impl Checker {
             if others.acceptance != Some(Acceptance::Applied) && !subject.config.is_empty() && is_awaited {
                 others.acceptance = questions::acceptance(&client).await.or(others.acceptance);
             }
-            self.try_konnectivity(&subject, client, (now, changed), &mut others).await;
+            self.try_konnectivity(&subject, client.clone(), (now, changed), &mut others).await;
+            self.try_add_ons(&subject, &client, (now, changed), &mut others).await;
         } else {
-            self.konnectivity = Lapse::default();
+            (self.konnectivity, self.add_ons) = Default::default();
         }
         self.try_endpoint(&subject, (now, changed), &mut others).await;
 
@@ -72,10 +74,18 @@ impl Checker {
         let has_own_answer = self.ways.keys().any(|name| answers.get(name).is_some_and(|it| !it.is_empty()));
         let blames_endpoint =
             state.subject.is_cut_off && self.endpoint.failing_since.is_some() && has_own_answer;
-        let Findings { errors, acceptance, konnectivity, endpoint, .. } = others;
-        state.others =
-            Findings { errors, acceptance, konnectivity, endpoint, blames_endpoint, ..Findings::default() };
-        let is_open = self.konnectivity.is_open(changed) || self.endpoint.is_open(changed);
+        let Findings { errors, acceptance, konnectivity, add_ons, endpoint, .. } = others;
+        state.others = Findings {
+            errors,
+            acceptance,
+            konnectivity,
+            add_ons,
+            endpoint,
+            blames_endpoint,
+            ..Findings::default()
+        };
+        let is_open =
+            [&self.konnectivity, &self.add_ons, &self.endpoint].iter().any(|it| it.is_open(changed));
         let pause = state.history.pause(now).min(if is_open { Lapse::RETRY } else { SELDOM });
         (pause.unsigned_abs(), state.findings(now) != before)
     }
@@ -139,6 +149,26 @@ impl Checker {
             let result = konnectivity::check(&usual.unwrap_or(client), &mut self.nodes, now).await;
             if self.konnectivity.counts(!matches!(result, Some(Err(_))), now, changed) && result.is_some() {
                 findings.konnectivity = result;
+            }
+        }
+    }
+
+    async fn try_add_ons(
+        &mut self,
+        subject: &Subject,
+        client: &Client,
+        (now, changed): (Timestamp, Timestamp),
+        findings: &mut Findings,
+    ) {
+        let lacks_nodes = subject.has_konnectivity
+            && self.nodes.node.is_none()
+            && self.konnectivity.failing_since.is_none();
+        if lacks_nodes {
+            (self.add_ons, findings.add_ons) = (Lapse::default(), Some(Ok(())));
+        } else if self.add_ons.is_due(now, changed, SELDOM) {
+            let result = add_ons::check(client).await;
+            if self.add_ons.counts(!matches!(result, Some(Err(_))), now, changed) && result.is_some() {
+                findings.add_ons = result;
             }
         }
     }

@@ -45,7 +45,7 @@ async fn make_data(
         }
     };
     let secrets = Secrets {
-        keys: keys(hosts, &host.cluster_key(), start).await?,
+        keys: keys(hosts, &host.cluster_key(), start.key_pairs(observed.joins_without_keys)).await?,
         token: token.as_ref().map(|token| token.join.encode()).transpose()?,
         tunnel: match host.config.spec.config.tunnel().filter(|_| !hosts.has_kept_tunnel(&host.cluster_key()))
         {
@@ -83,9 +83,9 @@ async fn make_data(
 }
 
 /// The content of the key files, by their names.
-async fn keys(hosts: &Hosts, cluster: &Key, start: Start) -> anyhow::Result<Data> {
+async fn keys(hosts: &Hosts, cluster: &Key, pairs: &[(&str, &str, &str)]) -> anyhow::Result<Data> {
     let mut files = Data::new();
-    for (suffix, public, private) in start.key_pairs() {
+    for (suffix, public, private) in pairs {
         let secret = Key::new(&*cluster.namespace, ca_secret(&cluster.name, suffix));
         let mut data = content::secret(&hosts.client, &secret).await?.unwrap_or_default();
         for (file, key) in [(public, SECRET_KEY_CERTIFICATE), (private, SECRET_KEY_PRIVATE_KEY)] {

@@ -32,10 +32,15 @@ pub enum Start {
 }
 
 impl Start {
-    /// The key pairs that are written to the host.
-    pub fn key_pairs(self) -> &'static [(&'static str, &'static str, &'static str)] {
+    /// The key pairs that are written to the host. Without that of the front proxy, which the join API does not hand out, k0s
+    /// makes its own, and the API server adds it to those that aggregated API servers trust (I-49).
+    pub fn key_pairs(
+        self,
+        joins_without_keys: bool,
+    ) -> &'static [(&'static str, &'static str, &'static str)] {
         match self {
             Self::Initialize => &KEY_PAIRS,
+            Self::Join if joins_without_keys => &[],
             Self::Join => &[FRONT_PROXY_KEY_PAIR],
         }
     }

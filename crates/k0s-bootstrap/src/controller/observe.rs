@@ -34,6 +34,9 @@ pub struct Observed {
     pub lacks_tunnel: bool,
     /// The Secret from which this controller restores its cluster.
     pub restores_from: Option<String>,
+    /// Its control plane wants no key of a CA in its data.
+    #[serde(default)]
+    pub joins_without_keys: bool,
     /// The Machine in the init lock. Read only while the cluster is not initialized.
     pub lock: Option<String>,
     /// Whether the workload cluster answers. Read only for a join.
@@ -93,6 +96,7 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
         missing_keys: Vec::new(),
         lacks_tunnel: false,
         restores_from: None,
+        joins_without_keys: false,
         lock: None,
         workload: None,
         answering: None,
@@ -113,6 +117,8 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
     let own = machines.iter().find(|entry| entry.name() == owner.name);
     observed.peers =
         machines.iter().filter_map(|entry| Peer::of(entry)).filter(|peer| peer.name != owner.name).collect();
+    observed.joins_without_keys =
+        own.and_then(|it| it.annotation(api::records::CA_KEYS_IN_DATA)) == Some("false");
     observed.restores_from = own.and_then(|it| it.annotation(RESTORES_FROM)).map(str::to_owned);
     let start = start(&observed);
     hosts.observe_content(&mut observed.host).await?;
@@ -151,7 +157,7 @@ async fn missing_keys(
     if start == Start::Join && !hosts.has_ca(reconcile, cluster).await? {
         missing.push(ca_secret(cluster, "ca"));
     }
-    for (suffix, ..) in start.key_pairs() {
+    for (suffix, ..) in start.key_pairs(false) {
         let name = ca_secret(cluster, suffix);
         let found = hosts.key_secret(reconcile, &name).await?;
         if check_ca(&name, found.as_ref(), true) != CaState::Usable {

@@ -239,13 +239,13 @@ fn c35_the_endpoint_is_tried_first_but_used_only_if_it_answers() {
 
 fn data(observed: Observed) -> NodeSetup {
     let (host, start) = (&observed.host, start(&observed));
-    let names = start.key_pairs().iter().flat_map(|(_, public, private)| [*public, *private]);
+    let names = start.key_pairs(false).iter().flat_map(|(_, public, private)| [*public, *private]);
     let secrets = Secrets {
         keys: names.map(|name| (name.to_owned(), SecretBytes::new(name))).collect(),
         token: (start == Start::Join).then(|| SecretBytes::new("TOKEN")),
         tunnel: None,
     };
-    let parts = Parts::new(&host.config.spec, host.owner.as_ref().unwrap()).unwrap();
+    let parts = Parts::new(&host.config.spec, host.owner.as_ref().unwrap(), None).unwrap();
     let ours = ours(&parts, &host.config.spec.config, host.endpoint().unwrap(), secrets).unwrap();
     setup(&parts, &Data::new(), ours, false).unwrap()
 }

@@ -76,24 +76,16 @@ impl Hosts {
         Ok(ca.with_context(|| format!("Secret {name} has no certificate any more"))?.expose().to_vec())
     }
 
-    /// The token with which the host joins at this URL. Nothing is written yet.
+    /// The token with which the host joins at this URL. It is not valid yet. If its data replaces other data, the token
+    /// in that one ends soon, but not at once, because hosts may be booting with it.
     pub async fn new_token<S: Spec>(&self, facts: &HostFacts<S>, server: String) -> anyhow::Result<NewToken> {
         let ca = self.ca(&facts.cluster_key()).await?;
         let workload = self.workload(facts).await?.required()?;
-        let (token, exists) = find_token(&workload, &facts.config.uid).await?;
-        Ok(NewToken { join: JoinToken { role: S::ROLE, server, ca, token }, exists, workload })
-    }
-
-    /// The same for data that replaces other data. The token stays, because hosts may be booting with it.
-    pub async fn same_token<S: Spec>(
-        &self,
-        facts: &HostFacts<S>,
-        server: String,
-    ) -> anyhow::Result<NewToken> {
-        let ca = self.ca(&facts.cluster_key()).await?;
-        let workload = self.workload(facts).await?.required()?;
-        let token = self.issued_token(facts).await?;
-        let exists = workload.token(token.id()).await.required()?.is_some();
+        let former = facts.data.as_ref().filter(|data| data.complete).and_then(|data| data.token.as_ref());
+        if let Some(former) = former {
+            workload.extend_token(&former.id, facts.now.checked_add(token::OVERLAP)?).await.required()?;
+        }
+        let (token, exists) = find_token(&workload, &facts.config.uid, former).await?;
         Ok(NewToken { join: JoinToken { role: S::ROLE, server, ca, token }, exists, workload })
     }
 
@@ -193,9 +185,14 @@ impl Hosts {
 
 /// The token of this config: the one that a former attempt left in the workload cluster (`true`), or a new one with a
 /// free id.
-async fn find_token(workload: &WorkloadCluster, uid: &str) -> anyhow::Result<(BootstrapToken, bool)> {
+async fn find_token(
+    workload: &WorkloadCluster,
+    uid: &str,
+    replaced: Option<&TokenRecord>,
+) -> anyhow::Result<(BootstrapToken, bool)> {
+    let origin = [uid, replaced.map_or("", |it| &it.id)].concat();
     for attempt in 0..ATTEMPTS {
-        let id = token::derived_id(uid, attempt);
+        let id = token::derived_id(&origin, attempt);
         match workload.token(&id).await.required()? {
             None => return Ok((new_token(&id)?, false)),
             Some(found) if token::is_of(&found.description, uid) => {

@@ -110,7 +110,7 @@ pub fn answered<T>(answer: Option<&Reach<T>>) -> Result<&T, HostStep> {
     Err(HostStep::Wait(Wait::WorkloadCluster(why.to_owned())))
 }
 
-/// The token of a MachinePool is extended as long as the pool exists, because hosts are added at any time.
+/// A MachinePool never joins, so its token is always due again. The worker's rules then replace it if they can.
 fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep {
     let token = facts.data.as_ref().and_then(|data| data.token.as_ref());
     let Some(expires) = token.and_then(|token| token.expires) else {

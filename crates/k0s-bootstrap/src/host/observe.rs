@@ -142,6 +142,9 @@ pub struct ClusterFacts {
     pub endpoint: Option<String>,
     /// Its control plane accepts requests.
     pub control_plane_initialized: bool,
+    /// The oldest version that its control plane runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
     /// Its control plane runs in pods of this management cluster.
     pub hosted: bool,
     /// Its pods have addresses of both families.
@@ -213,7 +216,12 @@ impl From<&Cluster> for ClusterFacts {
     fn from(cluster: &Cluster) -> Self {
         let pods = cluster.spec.cluster_network.as_ref().and_then(|it| it.pods.as_ref());
         let has = |sign: char| pods.iter().flat_map(|it| &it.cidr_blocks).any(|block| block.contains(sign));
+        let versions = cluster.status.iter().flat_map(|it| &it.control_plane).flat_map(|it| &it.versions);
         Self {
+            version: versions
+                .filter_map(|it| it.version.parse::<k0s::Version>().ok())
+                .min()
+                .map(|it| it.to_string()),
             dual_stack: has('.') && has(':'),
             name: cluster.metadata.name.clone().unwrap_or_default(),
             uid: cluster.uid().unwrap_or_default(),

@@ -14,7 +14,7 @@ use super::observe::{HostFacts, OwnerFacts};
 pub struct Parts<'a> {
     /// The spec.
     pub spec: HostSpec<'a>,
-    /// The version of k0s; `None` is the latest.
+    /// The version of k0s; `None` is the latest, for the first controller of a cluster without any version.
     pub version: Option<Version>,
     /// The version of the Machine or MachinePool, as it is written.
     pub version_of_owner: Option<&'a str>,
@@ -54,7 +54,8 @@ pub struct FilePart {
 impl<'a> Parts<'a> {
     /// The parts with the manager's defaults, unless the host could not fill in what is left to it.
     pub fn of<S: Spec>(facts: &'a HostFacts<S>, owner: &'a OwnerFacts) -> Result<Self, Vec<ValidationError>> {
-        let mut parts = Self::new(&facts.config.spec, owner)?;
+        let of_control_plane = facts.cluster.as_ref().and_then(|it| it.version.as_deref());
+        let mut parts = Self::new(&facts.config.spec, owner, of_control_plane)?;
         // A POSIX shell would drop the backslashes of Windows paths.
         if facts.shell_arguments() && !parts.is_windows() && parts.spec.shell_expansion != Some(false) {
             parts.given = takeover::args::read(parts.spec.args);
@@ -82,9 +83,15 @@ impl<'a> Parts<'a> {
 
     /// Makes the parts of a valid spec. The errors are those of texts that cannot be read, such as the version of the
     /// owner.
-    pub fn new(spec: &'a impl Spec, owner: &'a OwnerFacts) -> Result<Self, Vec<ValidationError>> {
+    pub fn new(
+        spec: &'a impl Spec,
+        owner: &'a OwnerFacts,
+        of_control_plane: Option<&str>,
+    ) -> Result<Self, Vec<ValidationError>> {
         let mut errors = Vec::new();
-        let version = version(spec.version(), owner, &mut errors);
+        // The latest k0s may be newer than the API server, which no kubelet may be.
+        let version = version(spec.version(), owner, &mut errors)
+            .or_else(|| Some(of_control_plane?.parse::<Version>().ok()?.completed()));
         let spec = spec.common();
         let default_is_in_path = spec.ignition().is_none() && spec.platform() == Platform::Linux;
         let is_in_path = spec.k0s_install_dir == Some("") && (spec.pre_installed_k0s || default_is_in_path);

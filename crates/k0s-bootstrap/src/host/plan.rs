@@ -91,14 +91,20 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
     let drop_ins = facts.config.spec.common().drop_in_advice("spec");
     let drop_ins = drop_ins.map(|advice| Event::warning(events::OLD_DROP_IN, advice));
     let parts = facts.owner.as_ref().and_then(|owner| Parts::of(facts, owner).ok());
-    let labels = parts.map_or_default(|it| HostSpec::label_advice("spec", S::ROLE, &it.words));
-    let labels = labels.into_iter().take(MOST_WARNINGS).map(|why| Event::warning(events::LABEL_REFUSED, why));
+    let words = parts.map_or_default(|it| it.words);
+    let refused = [
+        (events::LABEL_REFUSED, HostSpec::label_advice("spec", S::ROLE, &words)),
+        (events::ARGUMENT_REFUSED, HostSpec::argument_advice("spec", S::ROLE, &words)),
+    ];
+    let refused = refused.into_iter().flat_map(|(reason, all)| {
+        all.into_iter().take(MOST_WARNINGS).map(move |why| Event::warning(reason, why))
+    });
     let user_data = facts.user_data_flaw.as_ref().map(|flaw| {
         let why = format!("{CUSTOM}: {flaw}, so the host cannot apply this cloud-config; correct it, and replace the Machine");
         Event::warning(events::USER_DATA_INVALID, why)
     });
     let warnings =
-        warnings.chain(super::node_address::warning(facts)).chain(drop_ins).chain(labels).chain(user_data);
+        warnings.chain(super::node_address::warning(facts)).chain(drop_ins).chain(refused).chain(user_data);
     Plan {
         effects: vec![Effect::Act(Action::MakeData(how))],
         events: [Event::normal(events::DATA_SECRET_CREATED, message)].into_iter().chain(warnings).collect(),

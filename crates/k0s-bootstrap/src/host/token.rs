@@ -15,6 +15,10 @@ pub const VALIDITY: SignedDuration = SignedDuration::from_hours(1);
 /// reached for half an hour.
 pub const EXTEND_BELOW: SignedDuration = SignedDuration::from_mins(30);
 
+/// How long the token of a MachinePool outlasts its data. The AWS provider reads that data only every ten minutes, and a
+/// host that it launches just before must still boot.
+pub const OVERLAP: SignedDuration = SignedDuration::from_mins(30);
+
 /// Annotation on the Secret with the data: the id of the token in it. Ids are public.
 pub const ID_ANNOTATION: &str = "k0smotron.io/join-token-id";
 
@@ -63,11 +67,11 @@ pub fn expiry(now: Timestamp) -> Timestamp {
 
 const ALPHABET: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
 
-/// The id of the token of a config. It is derived from the uid, so that after a crash the token is found in the
-/// workload cluster and used again. Each `attempt` gives another id, in case that somebody else uses the first. Ids
+/// The id of the token of a config. It is derived from the uid and, in a MachinePool, the id of the token before it, so
+/// that after a crash the token is found in the workload cluster and used again. Each `attempt` gives another id, in case that somebody else uses the first. Ids
 /// need not be secret.
-pub fn derived_id(uid: &str, attempt: u32) -> String {
-    let digest = Sha256::digest(format!("k0smotron join token\n{uid}\n{attempt}"));
+pub fn derived_id(origin: &str, attempt: u32) -> String {
+    let digest = Sha256::digest(format!("k0smotron join token\n{origin}\n{attempt}"));
     let letter = |pair: &[u8; 2]| {
         char::from(ALPHABET[usize::from(u16::from_be_bytes([pair[0], pair[1]])) % ALPHABET.len()])
     };

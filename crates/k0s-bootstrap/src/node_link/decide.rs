@@ -10,6 +10,8 @@ use crate::MACHINE_NAME_LABEL;
 pub enum Step {
     /// There is nothing to link, and why.
     Leave(&'static str),
+    /// The Machine is being deleted, and its drain may be waiting for a dead host.
+    EndDrain,
     /// The Machine has its Node.
     Linked,
     /// Something does not exist yet.
@@ -97,6 +99,7 @@ fn is_loopback(address: &str) -> bool {
 /// The rules, in order:
 ///
 /// 1. The Machine is not ours, is paused or is being deleted, or is a k0s controller without a kubelet: do nothing.
+///    But the drain of a Node that is silent ends in time (`drain.rs`).
 /// 2. Cluster API has found its Node, and does not report it as deleted: linked. But if that Node is silent, and the
 ///    kubelet of the Machine is Ready under another name, delete the silent one.
 /// 3. It has no provider ID yet: wait.
@@ -124,6 +127,9 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     }
     if machine.paused {
         return Some(Step::Leave("the Machine or its Cluster is paused"));
+    }
+    if machine.deleting && machine.node_silent && !machine.skips_drain {
+        return Some(Step::EndDrain);
     }
     if machine.deleting {
         return Some(Step::Leave("the Machine is being deleted"));

@@ -10,6 +10,7 @@
 
 mod act;
 mod decide;
+mod drain;
 mod observe;
 mod plan;
 mod recent_links;

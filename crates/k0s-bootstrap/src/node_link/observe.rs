@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use workload::{NodeFact, Reach};
 
 use super::NodeLink;
-use super::decide::{before_reads, strength};
+use super::decide::{Step, before_reads, strength};
 
 /// The facts of a reconcile.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -64,6 +64,11 @@ pub struct MachineFacts {
     pub node_deleted: bool,
     /// Cluster API reports that the kubelet of this Node has stopped posting its status.
     pub node_silent: bool,
+    /// Since when that is so while Cluster API reaches the cluster. During an outage it knows nothing of any Node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silent_since: Option<Timestamp>,
+    /// It has the annotation with which Cluster API skips the drain.
+    pub skips_drain: bool,
     /// Our condition, if it exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<Condition>,
@@ -86,6 +91,10 @@ impl MachineFacts {
         let provisioned = status.and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
         let awaits_adoption = config.is_none() && provisioned != Some(true);
         let condition = |kind| cluster_api::conditions::find(&status?.conditions, kind);
+        let silent = condition("NodeReady").filter(|it| it.reason == "NodeReadyUnknown");
+        let probe = cluster.and_then(|it| {
+            cluster_api::conditions::find(&it.status.as_ref()?.conditions, "RemoteConnectionProbe")
+        });
         let labels = meta.labels.clone().unwrap_or_default();
         Self {
             name: meta.name.clone().unwrap_or_default(),
@@ -105,7 +114,14 @@ impl MachineFacts {
             addresses: status.map_or_default(addresses),
             node: machine.node_name().map(str::to_owned),
             node_deleted: condition("NodeHealthy").is_some_and(|it| it.reason == "NodeDeleted"),
-            node_silent: condition("NodeReady").is_some_and(|it| it.reason == "NodeReadyUnknown"),
+            node_silent: silent.is_some(),
+            silent_since: silent
+                .zip(probe.filter(|it| it.status == "True"))
+                .map(|(silent, probe)| silent.last_transition_time.0.max(probe.last_transition_time.0)),
+            skips_drain: meta
+                .annotations
+                .as_ref()
+                .is_some_and(|it| it.contains_key(super::drain::SKIP_DRAIN)),
             condition: condition(node_linked::TYPE).cloned(),
         }
     }
@@ -142,7 +158,8 @@ pub(super) async fn observe(
         pool.as_ref().map(|entry| &entry.fact),
     );
     let mut observed = Observed { now: reconcile.now, machine, nodes: None };
-    if before_reads(&observed).is_some() {
+    if before_reads(&observed).is_some_and(|step| step != Step::EndDrain || !super::drain::is_due(&observed))
+    {
         controller.workloads.forget(&reconcile.key, &controller.trigger);
         controller.recent_links.forget(&reconcile.key);
         return Ok(observed);

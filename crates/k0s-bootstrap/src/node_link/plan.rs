@@ -17,6 +17,7 @@ pub fn plan(observed: &Observed) -> LinkPlan {
     let machine = &observed.machine;
     match decide(observed) {
         Step::Leave(why) => Plan::nothing("Leave", why),
+        Step::EndDrain => super::drain::plan(observed),
         Step::Linked => {
             // A Machine that never had a problem gets no condition.
             let solved = machine.condition.as_ref().filter(|condition| condition.status != "True");

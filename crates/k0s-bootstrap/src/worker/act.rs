@@ -5,7 +5,7 @@ use reconcile::Reconcile;
 
 use super::decide::{Write, served_profile};
 use super::observe::Observed;
-use super::setup::ours;
+use super::setup::{ours, require_version};
 use super::{copies, taint};
 use crate::host::Hosts;
 use crate::host::act::{Action, tolerated};
@@ -34,9 +34,7 @@ async fn make_data(
     let host = &observed.host;
     let Some(endpoint) = host.endpoint() else { return Ok(false) };
     let server = format!("https://{endpoint}");
-    let replaces = write == Write::Replace;
-    let token =
-        if replaces { hosts.same_token(host, server).await? } else { hosts.new_token(host, server).await? };
+    let token = hosts.new_token(host, server).await?;
     let profile_has_taints = match served_profile(observed) {
         Some(name) => {
             hosts.workload(host).await?.required()?.worker_config_has_taints(name).await.required()?
@@ -46,15 +44,19 @@ async fn make_data(
     let join = token.join.encode()?;
     let proxy_files = hosts.proxy_files(host).await?;
     let taint_might_stay = hosts.has_kept_tunnel(&host.cluster_key());
+    let is_remote = host.owner.as_ref().is_some_and(|it| it.remote);
     let rendered = hosts.render(host, |parts| {
         let args =
             if taint_might_stay { parts.words.clone() } else { taint::args(parts, profile_has_taints) };
-        Ok(crate::from_go::with_proxy_files(ours(parts, &args, join), proxy_files))
+        let mut ours = ours(parts, &args, join);
+        ours.before_download
+            .extend(require_version(parts).filter(|_| is_remote && parts.version_of_owner.is_some()));
+        Ok(crate::from_go::with_proxy_files(ours, proxy_files))
     });
     let mut data = rendered.await?;
     data.of_pool = copies::records(hosts, host).await?;
     let record = token.activate(host).await?;
-    if replaces {
+    if write == Write::Replace {
         Hosts::replace(reconcile, host, &data, &record).await
     } else {
         Hosts::store(reconcile, host, &data, Some(&record)).await

@@ -19,6 +19,8 @@ pub enum Step {
     MakeData,
     /// Replace the data of a MachinePool.
     ReplaceData,
+    /// The same only for a new token.
+    RotateToken,
     /// Record these inputs for the data of a MachinePool, and leave the data as it is.
     RecordInputs(String),
 }
@@ -28,7 +30,7 @@ pub enum Step {
 pub enum Write {
     /// With a new Secret and a new token.
     Create,
-    /// In place of other data, whose token it keeps.
+    /// In place of other data, with a new token.
     Replace,
     /// From the original into the copy that a MachinePool uses.
     Copy,
@@ -61,8 +63,9 @@ pub enum Wait {
 /// 1. The config is being deleted: do nothing.
 /// 2. No Machine or MachinePool owns it: wait, and write nothing (K-8).
 /// 3. The data exists: its token is extended, and removed in the end (C-34). The rules below apply only if it is
-///    that of a MachinePool whose version or config has changed (C-30). Whenever nothing else is to be done,
-///    the copy that a pool uses is kept current.
+///    that of a MachinePool whose version or config has changed (C-30), or whose token is due. That token is extended
+///    only while they lead to no new data. Whenever nothing else is to be done, the copy that a pool uses is kept
+///    current.
 /// 4. The data does not exist, but the Machine has a Node: it needs none.
 /// 5. The spec is invalid: report the errors.
 /// 6. Cluster, infrastructure, endpoint, control plane or CA are missing, or the control plane is hibernated or needs an
@@ -73,7 +76,13 @@ pub enum Wait {
 ///    (K0S-21).
 /// 10. Make the data, or replace it.
 pub fn decide(observed: &Observed) -> Step {
-    before_reads(observed).unwrap_or_else(|| after_reads(observed).unwrap_or_else(Step::Host))
+    let step = before_reads(observed).unwrap_or_else(|| after_reads(observed).unwrap_or_else(Step::Host));
+    let is_due = needs_data(&observed.host).err() == Some(HostStep::ExtendToken);
+    match step {
+        Step::ReplaceData if matches!(pool::compare(&observed.host), Data::Kept) => Step::RotateToken,
+        Step::Host(_) | Step::Wait(_) if is_due => Step::Host(HostStep::ExtendToken),
+        step => step,
+    }
 }
 
 /// Rules 1 to 6, which depend only on what is watched. The rest is read only if they lead to no step.
@@ -84,6 +93,7 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
             return Some(Step::RecordInputs(inputs));
         }
         (Err(HostStep::Settled { .. }), Data::Outdated, Some(pool)) => Ok(pool),
+        (Err(HostStep::ExtendToken), _, Some(owner)) if owner.pool && !owner.deleting => Ok(owner),
         (owner, ..) => owner,
     };
     match owner.and_then(|owner| ready_cluster(host, owner, Vec::new())) {

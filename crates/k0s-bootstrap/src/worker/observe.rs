@@ -10,6 +10,7 @@ use workload::Reach;
 
 use super::copies::{self, CopyFacts};
 use super::decide::before_reads;
+use super::pool;
 use crate::host::observe::HostFacts;
 use crate::host::{Hosts, windows};
 
@@ -52,7 +53,18 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sWorkerConfig>) -> a
                 {
                     observed.lacks_proxy = windows::needs_proxy(&workload).await.yes() == Some(&true);
                 }
-                workload.worker_configs().await
+                let is_unknown = pool::version(&observed.host).is_none_or(|it| it.is_empty());
+                match observed.host.cluster.as_mut().filter(|it| is_unknown && it.version.is_none()) {
+                    // Cluster API reports the versions of a control plane only since 1.14.
+                    Some(cluster) => match workload.version().await {
+                        Reach::Yes(version) => {
+                            cluster.version = Some(version);
+                            workload.worker_configs().await
+                        }
+                        Reach::No(why) => Reach::No(why),
+                    },
+                    None => workload.worker_configs().await,
+                }
             }
             Reach::No(why) => Reach::No(why),
         });

@@ -9,6 +9,7 @@ use serde_json::json;
 use super::decide::{Step, Wait, Write, decide};
 use super::observe::Observed;
 use super::{copies, status, version};
+use crate::host::act::Action;
 use crate::host::decide::{HostStep, needs_data};
 use crate::host::plan::{self as common, CONTENT_RETRY, HostPlan};
 use crate::host::secret::{self, INPUTS_ANNOTATION};
@@ -30,6 +31,10 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
         }
         Step::MakeData => common::make_data(host, Write::Create),
         Step::ReplaceData => common::make_data(host, Write::Replace),
+        Step::RotateToken => Plan {
+            effects: vec![Effect::Act(Action::MakeData(Write::Replace))],
+            ..common::report(host, "RotateToken", available(host))
+        },
         Step::RecordInputs(inputs) => {
             let record = host.data.iter().map(|data| Effect::Patch {
                 what: secret::id(host),
@@ -39,7 +44,7 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
             Plan { effects: record.collect(), ..common::report(host, "RecordInputs", available(host)) }
         }
     };
-    if observed.lacks_proxy && !plan.effects.is_empty() {
+    if observed.lacks_proxy && plan.step == "MakeData" {
         let message = "the control plane is behind an ingress or a Gateway, and Windows gets no proxy for the Service \
                        kubernetes; point pods on this worker at apiHost";
         plan.events.push(Event::warning(events::NO_PROXY_ON_WINDOWS, message));

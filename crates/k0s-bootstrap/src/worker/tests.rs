@@ -281,6 +281,7 @@ fn parts(spec: Value, owner: &Value) -> Parts<'static> {
     Parts::new(
         &*Box::leak(Box::new(spec)),
         Box::leak(Box::new(serde_json::from_value(owner.clone()).unwrap())),
+        None,
     )
     .unwrap()
 }

@@ -61,9 +61,6 @@ async fn c30_the_data_of_a_pool_survives_a_new_manager_and_follows_version_and_s
     world.reason("default", "DataSecretAvailable", "WorkerMinorNotServed").await?;
     assert_eq!(text(&data_when(&world, |_| true).await?, "value"), "of an earlier release");
 
-    // New data has a valid token even if the workload cluster has lost it.
-    let tokens = Api::<Secret>::namespaced(world.workload_client.clone(), "kube-system");
-    tokens.delete(&world.tokens().await?[0].name_any(), &DeleteParams::default()).await?;
     world.patch("default", "MachinePool", "p1", version("v1.34.2")).await?;
     data_when(&world, |data| text(data, "value").contains("v1.34.2+k0s.0")).await?;
     world.patch("default", "K0sWorkerConfig", "w1", json!({"spec": {"args": ["--debug"]}})).await?;
@@ -72,12 +69,20 @@ async fn c30_the_data_of_a_pool_survives_a_new_manager_and_follows_version_and_s
         let user = until(async || Ok(user_of(&world, &join).await.ok())).await?;
         assert_eq!(user, format!("system:bootstrap:{}", join.token.id()));
     }
-    assert_eq!(world.tokens().await?.len(), 1);
 
     let past = "2020-01-01T00:00:00Z";
     world.patch("default", "Secret", "w1", json!({"metadata": {"annotations": {EXPIRES: past}}})).await?;
-    let extended = data_when(&world, |data| data.annotations()[EXPIRES] != past).await?;
-    assert_eq!((&extended.data, &extended.annotations()[INPUTS]), (&last.data, &last.annotations()[INPUTS]));
+    let rotated = data_when(&world, |data| data.annotations()[EXPIRES] != past).await?;
+    assert_eq!(rotated.annotations()[INPUTS], last.annotations()[INPUTS]);
+    let (former, current) = (token(&last)?, token(&rotated)?);
+    assert_ne!(former.token.id(), current.token.id());
+    until(async || Ok(user_of(&world, &current).await.ok())).await?;
+    // Only the current token lasts an hour. The others outlast the AWS provider's resync, and then end (C-34).
+    for secret in world.tokens().await? {
+        let end: jiff::Timestamp = text(&secret, "expiration").parse()?;
+        let minutes = if text(&secret, "token-id") == current.token.id() { 50..61 } else { 20..31 };
+        assert!(minutes.contains(&end.duration_since(reconcile::clock::now()).as_mins()), "{end}");
+    }
     world.reason("default", "DataSecretAvailable", "Available").await?;
     world.quiet().await?;
     process.stop().await;
@@ -158,7 +163,6 @@ async fn c30_the_secret_of_a_pool_gets_a_new_name_with_each_version_and_with_not
     set_pool(&world, json!({"version": "v1.34.2"})).await?;
     let process = start();
     assert_eq!(name_with(&world, "v1.34.2+").await?, second);
-    assert_eq!(world.tokens().await?.len(), 1);
     world.quiet().await?;
     process.stop().await;
     Ok(())

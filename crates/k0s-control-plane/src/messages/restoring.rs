@@ -41,7 +41,12 @@ pub fn status(observed: &Observed, step: &Step) -> Option<RestoreStatus> {
     let awaited = awaited
         .map(|it| AwaitedDeletion { name: it.name().to_owned(), uid: it.object.uid().unwrap_or_default() });
     let observed_generation = observed.object.metadata.generation;
-    Some(RestoreStatus { observed_generation, confirmation, awaited_deletions: awaited.collect() })
+    Some(RestoreStatus {
+        observed_generation,
+        confirmation,
+        awaited_deletions: awaited.collect(),
+        ..Default::default()
+    })
 }
 
 /// `offered` gets the confirmation that the message offers.
@@ -71,8 +76,8 @@ fn of_step(observed: &Observed, step: &Step, offered: &mut Option<String>) -> Op
         ),
         _ => {
             let risk = if is_new(observed) {
-                "was taken from a cluster that still exists, and a copy would share that cluster's CAs and \
-                 act on the same cloud resources"
+                "was taken from a cluster that still exists, and a copy on machines gets that cluster's CAs, so its \
+                 kubeconfig opens the original, and it acts on the same cloud resources"
             } else {
                 "would replace all data and controllers of this cluster, and everything written since it \
                  was taken would be lost, because no final Snapshot is taken"

@@ -10,7 +10,7 @@ use membership::{Cause, Facts, Trouble};
 use super::{differences, join_time, of_cause, restoring};
 use crate::decide::Step;
 use crate::model::Observed;
-use crate::rules::{adoption, in_place, objects};
+use crate::rules::{adoption, in_place, objects, restarts};
 
 pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
     use membership::Step as Members;
@@ -40,6 +40,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         }
         Step::ForgetJoin(machine) => return of_cause(observed, &Cause::Joining(machine.name_any())),
         Step::AvoidDomains(_) => "recording a failure domain in which no host could be created".to_owned(),
+        Step::RecordRestart => "a controller has restarted".to_owned(),
         Step::GenerateCas => "generating the CAs".to_owned(),
         Step::WriteKeyring(_) => {
             format!("writing Secret {}", encryption::secret_name(observed.cluster_name()))
@@ -111,6 +112,9 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             }
             Members::Restart(name, _) => {
                 format!("restarting k0s on Machine {name} to renew its certificates")
+            }
+            Members::RestartByLogin(name) => {
+                format!("restarting k0s on Machine {name} {}", restarts::purpose(observed, name))
             }
             Members::CancelUpdate if facts.restart_plan().is_some() => {
                 "deleting the autopilot Plan for the restart".to_owned()

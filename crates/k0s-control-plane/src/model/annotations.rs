@@ -41,6 +41,12 @@ pub const FORMER_ENDPOINT: &str = "k0smotron.io/former-endpoint";
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
 /// On a Machine, by users: release it without asking its member to leave.
 pub const SKIP_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
+/// On a Machine, by users: its uid, which confirms that even if it is the last controller.
+pub const DISCARD: &str = "k0smotron.io/discard-last-controller";
+/// On a Machine: the digest of the user's node-local configuration for which it needs no change.
+pub const NODE_LOCAL_CONFIG: &str = "k0smotron.io/node-local-config";
+/// On a Machine that was due when a manager first saw it: its certificates are not renewed before this time.
+pub const RENEWAL_NOT_BEFORE: &str = "k0smotron.io/renewal-not-before";
 /// On a Machine: its `k0sConfigSpec` as JSON, by which the Go implementation would take it over.
 pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
 /// On a Machine: the digest of what is compared of that.

@@ -45,6 +45,8 @@ pub struct Infrastructure {
     pub knows_of_deletion: bool,
     /// A RemoteMachine is running the bootstrap commands.
     pub bootstrapping: bool,
+    /// It is a RemoteMachine whose host the manager reaches over SSH.
+    pub has_login: bool,
     /// When they succeeded, or else when they were first tried.
     pub bootstrapped: Option<Timestamp>,
     /// Why it is not ready.
@@ -113,6 +115,8 @@ pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
         refusal: refusal::of(&object).map(one_line),
         knows_of_deletion,
         bootstrapping,
+        has_login: object.data["spec"]["sshKeyRef"]["name"].as_str().is_some_and(|name| !name.is_empty())
+            && object.data["spec"]["provisionJob"].is_null(),
         bootstrapped,
         problem: problem(&object),
     })

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use api::K0sControllerConfig;
+use api::records::restart::{Outcome, Request};
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED, find, is_false};
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PRE_TERMINATE_PREFIX, ANNOTATION_REMEDIATE_MACHINE,
@@ -74,6 +75,17 @@ impl OwnMachine {
 
     pub fn is_remote(&self) -> bool {
         self.object.spec.infrastructure_ref.kind == "RemoteMachine"
+    }
+
+    pub fn has_login(&self) -> bool {
+        self.is_remote() && self.infrastructure.as_ref().is_some_and(|it| it.fact.has_login)
+    }
+
+    /// The last request for a restart over a login, and its outcome if there is one yet.
+    pub fn restart(&self) -> Option<(Request, Option<Outcome>)> {
+        let request = Request::of(self.object.annotations())?;
+        let outcome = request.outcome(self.object.annotations());
+        Some((request, outcome))
     }
 
     /// A RemoteMachine that is deleted stays until its controller has left.

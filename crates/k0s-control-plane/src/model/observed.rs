@@ -66,6 +66,8 @@ pub struct Observed {
     pub health: Option<health::Findings>,
     /// What a lost controller is replaced by while the spec is unusable. It is read only when that is due.
     pub original: Option<Result<Original, String>>,
+    /// The change with which a controller has just restarted. It is read only then.
+    pub applied_change: Option<api::records::restart::Change>,
     /// Why this manager takes nothing over now.
     pub take_over_obstacle: Option<String>,
 }
@@ -105,6 +107,7 @@ impl Observed {
             push: PushState::default(),
             health: None,
             original: None,
+            applied_change: None,
             take_over_obstacle: None,
         }
     }

@@ -180,7 +180,8 @@ fn failing_first(observed: &Observed, facts: &Facts, step: &Step) -> Option<Step
 fn restart(facts: &Facts) -> Option<Step> {
     let mut as_it_is = Facts { replicas: Some(facts.active().count()), ..facts.clone() };
     as_it_is.machines.iter_mut().for_each(|it| (it.outdated, it.behind) = (false, false));
-    Some(membership::decide(&as_it_is)).filter(|step| matches!(step, Step::Restart(..)))
+    Some(membership::decide(&as_it_is))
+        .filter(|step| matches!(step, Step::Restart(..) | Step::RestartByLogin(_)))
 }
 
 fn halt(observed: &Observed, old: &[&MachineFact], new: &[&MachineFact]) -> Option<Halt> {

@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 use workload::keys::on_host::KEYRING;
 
 use crate::model::annotations::{
-    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FORMER_ENDPOINT, TEMPLATE,
-    UNHEALTHY_SINCE,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FORMER_ENDPOINT, NODE_LOCAL_CONFIG,
+    TEMPLATE, UNHEALTHY_SINCE,
 };
 use crate::model::{Desired, Observed, Original, OwnMachine};
 use crate::rules::objects;
@@ -84,6 +84,11 @@ pub fn objects(original: &Original, facts: &Facts, name: &str) -> Option<[Dynami
     let source = original.observed.machine(&original.machine)?;
     let (hash, audit) = (source.annotation(CONFIG_HASH), source.annotation(AUDIT_RULES));
     machine.annotations_mut().extend(audit.map(|it| (AUDIT_RULES.to_owned(), it.to_owned())));
+    // Without this record, the copy is accepted as it is.
+    machine.annotations_mut().remove(NODE_LOCAL_CONFIG);
+    machine
+        .annotations_mut()
+        .extend(source.annotation(NODE_LOCAL_CONFIG).map(|it| (NODE_LOCAL_CONFIG.to_owned(), it.to_owned())));
     for (key, value) in [(CONFIG_HASH, hash.unwrap_or_default()), (CREATED_FROM, "copy")] {
         machine.annotations_mut().insert(key.to_owned(), value.to_owned());
     }

@@ -16,7 +16,9 @@ use crate::model::annotations::{
 };
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::up_to_date::Comparison;
-use crate::rules::{certificates, endpoint, hosts, in_place, obstacles, refused, up_to_date};
+use crate::rules::{
+    certificates, endpoint, hosts, in_place, last_controller, obstacles, refused, restarts, up_to_date,
+};
 
 /// The default of `minHealthyPeriodSeconds`, as in KubeadmControlPlane.
 const MIN_HEALTHY: SignedDuration = SignedDuration::from_hours(1);
@@ -55,6 +57,7 @@ impl Observed {
             new_level: spec.k0s_version().as_ref().map(LeaveLevel::of),
             update: in_place::update(self).map(|update| update.digest()),
             restarts: certificates::restarts(self),
+            restarts_by_login: restarts::due(self),
             plan_prefix: in_place::plan_prefix(self),
             limits: self.limits(),
             remediation: annotations::remediation(recorded, ANNOTATION_REMEDIATION_IN_PROGRESS),
@@ -195,7 +198,10 @@ impl Observed {
             replaces: annotations::remediation(object.annotations(), ANNOTATION_REMEDIATION_FOR),
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),
             is_endpoint: endpoint::held_by(self, machine).is_some(),
-            skip_leave: annotations::is_on(object.annotations(), SKIP_LEAVE),
+            skip_leave: annotations::is_on(object.annotations(), SKIP_LEAVE)
+                || last_controller::is_discarded(machine),
+            discard: last_controller::is_discarded(machine),
+            restarting: restarts::is_under_way(self, machine),
             paused: machine.has(ANNOTATION_PAUSED),
             // A pool gives out a host of another domain if the requested one is full.
             failure_domain: (object.status.as_ref().and_then(|status| status.failure_domain.clone()))

@@ -12,9 +12,13 @@ pub fn plan_prefix(observed: &Observed) -> String {
 
 /// `None` if versions are not changed in place, or if the URL is too long to be filled in.
 pub fn update(observed: &Observed) -> Option<Update> {
+    installation(observed).filter(|_| observed.object.spec.updates_in_place())
+}
+
+/// What autopilot would install, whatever the strategy is.
+pub fn installation(observed: &Observed) -> Option<Update> {
     let spec = &observed.object.spec;
-    let (host, version) =
-        (spec.k0s_config_spec.host(), spec.k0s_version().filter(|_| spec.updates_in_place())?);
+    let (host, version) = (spec.k0s_config_spec.host(), spec.k0s_version()?);
     let binaries = k0s::binaries(host.own_download_url(), host.checksums, &version).ok()?;
     Some(Update { version: version.to_string(), binaries })
 }

@@ -17,15 +17,22 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Map, Value, json};
 
 use crate::model::annotations::{
-    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, FORMER_ENDPOINT, JOINING_SINCE,
-    SKIP_LEAVE, TEMPLATE, UNHEALTHY_SINCE,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, DISCARD, ENDPOINT_SETTINGS, FIXED, FORMER_ENDPOINT,
+    JOINING_SINCE, NODE_LOCAL_CONFIG, RENEWAL_NOT_BEFORE, SKIP_LEAVE, TEMPLATE, UNHEALTHY_SINCE,
 };
 use crate::model::{Action, Observed, OwnMachine, WORKER_ENABLED};
 use crate::rules::label;
 
 /// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them,
 /// except that it chooses between the two values of the control-plane label.
-const OURS: [&str; 30] = [
+const OURS: [&str; 37] = [
+    api::records::restart::REQUEST,
+    api::records::restart::ANSWER,
+    api::records::CA_KEYS_IN_DATA,
+    api::records::KEEPS_CLUSTER,
+    DISCARD,
+    NODE_LOCAL_CONFIG,
+    RENEWAL_NOT_BEFORE,
     api::records::survey::REQUESTED,
     api::records::survey::ANSWER,
     LABEL_CLUSTER_NAME,

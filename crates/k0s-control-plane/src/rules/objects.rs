@@ -22,10 +22,14 @@ use serde_json::{Value, json};
 use workload::keys;
 
 use crate::model::annotations::{
-    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, NODE_LOCAL_CONFIG, TEMPLATE,
+    TUNNEL,
 };
 use crate::model::{Action, Observed, WORKER_ENABLED, annotations};
-use crate::rules::{content, label, machine_template, placement, refused, server_files, tunnel, up_to_date};
+use crate::rules::{
+    content, label, machine_template, node_local, placement, refused, server_files, tunnel, up_to_date,
+    user_data,
+};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -125,6 +129,8 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
             workload::REFERENCED_CONTENT,
             content::references(&observed.object).first().map(|_| content::PENDING.to_owned()),
         ),
+        (NODE_LOCAL_CONFIG, Some(node_local::digest(observed))),
+        (api::records::CA_KEYS_IN_DATA, user_data::record(observed)),
         (AUDIT_RULES, server_files::audit_record(spec)),
         (keys::on_host::ENCRYPTION_KEYS, observed.keyring.ring().map(pki::KeyringFact::stamp)),
         (TUNNEL, tunnel::of_new_machines(observed)),

@@ -154,6 +154,13 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
             wanted["joinPort"]
         ));
     }
+    let flags = |config: &ClusterConfig| {
+        ["etcd-prefix", "etcd-servers"].map(|name| config.flag("api", name).map(str::to_owned))
+    };
+    let running: Vec<_> = observed.joined().filter_map(OwnMachine::k0s_config).map(flags).collect();
+    if !running.is_empty() && !running.contains(&flags(&observed.desired.as_ref()?.config)) {
+        return Some("spec.k0sConfigSpec.k0s.spec.api: with another etcd-prefix or etcd-servers, the API server would not find the cluster's data; set it back".to_owned());
+    }
     let confirmed =
         observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
     if differs("database").is_some() && !confirmed {

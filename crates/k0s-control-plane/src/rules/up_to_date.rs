@@ -5,13 +5,17 @@ use cluster_api::names::{
     ANNOTATION_CERTIFICATES_EXPIRY, ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME,
 };
 use jiff::{SignedDuration, Timestamp};
-use k0s::{ClusterConfig, NODE_LOCAL};
+use k0s::LeaveLevel;
 use kube::ResourceExt;
+use membership::Storage;
 use serde_json::json;
 
 use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
-use crate::model::{Desired, Observed, OwnMachine, annotations, kept};
-use crate::rules::{content, in_place, keyring, late_endpoint, server_files, tunnel};
+use crate::model::{Observed, OwnMachine, annotations, kept};
+use crate::rules::{
+    certificates, content, endpoint, in_place, keyring, late_endpoint, node_local, server_files, tunnel,
+    user_data,
+};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
 const HASH_FORMAT: &str = "v1:";
@@ -86,6 +90,8 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         // Content and keys change without the spec, so this is no sign of a loop.
         found.others.extend(content::change(observed, machine));
         found.others.extend(keyring::change(observed, machine));
+        found.others.extend(user_data::change(observed, machine));
+        found.others.extend(certificates::change(observed, machine));
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
@@ -127,9 +133,7 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tu
     }
     found.others.extend(late_endpoint::change(observed, machine));
     found.others.extend(server_files::audit_change(observed, machine));
-    let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
-    // A controller that cannot start has nothing to lose, and the change may be the correction.
-    if (includes_local || observed.has_failed_to_join(machine)) && has_drifted(observed, machine) {
+    if node_local::needs_new_machine(observed, machine) {
         found.others.push(
             "a part of spec.k0sConfigSpec.k0s has changed that k0s reads only from its file".to_owned(),
         );
@@ -171,14 +175,15 @@ fn certificates_expiry(machine: &OwnMachine) -> Option<Timestamp> {
         .or_else(|| machine.created().checked_add(lifetime.unwrap_or(CERTIFICATE_LIFETIME)).ok())
 }
 
-/// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.
-pub fn has_drifted(observed: &Observed, machine: &OwnMachine) -> bool {
-    let dynamic = is_dynamic(observed);
-    let local = |config: &ClusterConfig| if dynamic { config.cut(&NODE_LOCAL).listed } else { config.spec() };
-    machine
-        .k0s_config()
-        .zip(Desired::of_existing(observed, machine))
-        .is_some_and(|(is, desired)| local(is) != local(&desired.config_of(machine.name())))
+/// Whether a rollout can end: it removes neither the only database nor the endpoint, and a single controller can leave.
+pub fn can_be_replaced(observed: &Observed) -> bool {
+    let (spec, storage) = (&observed.object.spec, observed.storage());
+    let mut versions =
+        observed.joined().filter_map(|it| observed.running_version(it)).chain(spec.k0s_version());
+    let stops_first = storage.is_etcd() && versions.any(|it| LeaveLevel::of(&it) == LeaveLevel::L2);
+    storage != Storage::Local
+        && !(stops_first && spec.effective_replicas() == 1)
+        && observed.joined().all(|it| endpoint::held_by(observed, it).is_none())
 }
 
 /// Whether k0s takes a part of its configuration from the running cluster.

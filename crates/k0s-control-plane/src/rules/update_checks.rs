@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::model::patch::annotate;
 use crate::model::{Action, Observed, OwnMachine};
-use crate::rules::up_to_date;
+use crate::rules::{restarts, up_to_date};
 
 const ETCD_ADVICE: &str = "etcd 3.6 may not start with the member list of an etcd older than 3.5.26; update to \
     v1.33.8+k0s.1 or a later 1.33 first";
@@ -82,10 +82,11 @@ fn of_etcd_flags(observed: &Observed) -> Option<String> {
             return Some(format!("spec.k0sConfigSpec.k0s.spec.storage.etcd: {why}"));
         }
         unknown(machine.k0s_config()?)
-            .filter(|_| observed.object.spec.updates_in_place() && stays(observed, machine))?;
+            .filter(|_| observed.object.spec.updates_in_place() && stays(observed, machine))
+            .filter(|_| restarts::patch(observed, machine).is_none())?;
         Some(format!(
             "Machine {} still has flags in storage.etcd with which etcd 3.7 does not start; set \
-             spec.rollout.includeNodeLocalConfig: true, so that it is replaced",
+             spec.rollout.after to the current time, so that it is replaced",
             machine.name()
         ))
     })

@@ -16,7 +16,8 @@ use crate::model::OwnMachine;
 use crate::rules::components::Verdicts;
 use crate::rules::outage::why_unknown;
 use crate::rules::{
-    adoption, endpoint, keyring, late_endpoint, placement, ranges, recovery, refused, tunnel, up_to_date,
+    adoption, endpoint, keyring, late_endpoint, node_local, placement, ranges, recovery, refused, tunnel,
+    up_to_date,
 };
 use crate::upkeep;
 
@@ -254,10 +255,16 @@ impl Report<'_> {
         let stays = |machine: &OwnMachine| {
             up_to_date::rollout_times(observed, machine).iter().all(|(at, _)| *at > observed.now)
         };
-        let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine) && stays(machine)).map(|names| {
+        if let Some(names) = self.those(|machine| node_local::is_pending(observed, machine)) {
+            let message = format!(
+                "the changed configuration has not reached {names} yet; see the condition Reconciled"
+            );
+            return Condition::new(synced::TYPE, false, synced::PENDING, message);
+        }
+        let drifted = self.those(|machine| node_local::has_drifted(observed, machine) && stays(machine)).map(|names| {
             format!(
-                "spec.k0sConfigSpec.k0s has changed in a part that k0s reads only from its file, such as api or \
-                 storage; to apply that to {names}, set spec.rollout.after or spec.rollout.includeNodeLocalConfig"
+                "{names} differ from spec.k0sConfigSpec.k0s in a part that k0s reads only from its file, such as api \
+                 or storage; to replace them, set spec.rollout.after to the current time"
             )
         });
         drifted.map_or(in_sync, |why| Condition::new(synced::TYPE, false, synced::NODE_LOCAL_DRIFT, why))

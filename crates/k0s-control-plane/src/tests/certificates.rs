@@ -1,5 +1,6 @@
 //! Restarts before certificates expire. All Machines were created on 1 January 2026.
 
+use api::records::restart::Outcome;
 use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
 use k0s::{PlanFact, Signal};
 
@@ -117,17 +118,51 @@ fn an_update_in_place_counts_only_if_it_has_changed_the_version() {
 }
 
 #[test]
-fn without_a_way_to_install_the_same_binary_there_is_only_a_warning() {
+fn i30_what_autopilot_cannot_restart_is_restarted_over_a_login_or_else_replaced() {
+    for change in [
+        json!({"updateStrategy": "Recreate"}),
+        json!({"k0sConfigSpec": {"preInstalledK0s": true}}),
+        json!({"k0sConfigSpec": {"downloadURL": "oci://r/k0s"}}),
+    ] {
+        let mut observed = in_november(change);
+        assert!(plan(&observed).message.starts_with("creating Machine") && renewed(&observed).is_none());
+        give_logins(&mut observed);
+        assert_eq!(plan(&observed).message, "restarting k0s on Machine m0 to renew its certificates");
+        super::restarts::restart(&mut observed, &Outcome::Restarted);
+        assert_eq!(observed.machines[0].annotation(EXPIRY), Some("2027-11-09T23:55:00Z"));
+        assert_eq!(plan(&observed).message, "restarting k0s on Machine m1 to renew its certificates");
+    }
+}
+
+#[test]
+fn i30_controllers_that_are_due_at_the_upgrade_get_a_grace_period_that_ends_before_the_expiry() {
+    for (now, end) in
+        [("2026-11-10T00:00:00Z", "2026-11-17T00:00:00Z"), ("2026-12-29T23:54:00Z", "2026-12-30T23:54:00Z")]
+    {
+        let mut observed = pre_installed();
+        observed.now = now.parse().unwrap();
+        for at in 0..3 {
+            machine(&mut observed, at).annotations_mut().remove(crate::model::annotations::NODE_LOCAL_CONFIG);
+        }
+        let first = plan(&observed);
+        patch_machines(&mut observed, &first.independent);
+        assert_eq!((first.step, plan(&observed).step), ("Settled", "Settled"));
+        assert!(
+            warning(&observed).unwrap().message.contains(&format!("replaced one at a time, from {end} on"))
+        );
+        observed.now = end.parse().unwrap();
+        assert!(plan(&observed).message.starts_with("creating Machine"));
+    }
+}
+
+#[test]
+fn too_short_a_lifetime_and_another_version_give_only_a_warning() {
     let mut by_hand = in_november(json!({}));
     shown(&mut by_hand).control_nodes[0].version = "v1.36.4+k0s.0".into();
     let brief = json!({"k0s": {"spec": {"api": {"ca": {"certificatesExpireAfter": "10m"}}}}});
-    for (observed, why) in [
-        (&in_november(json!({"updateStrategy": "Recreate"})), "updateStrategy"),
-        (&in_november(json!({"k0sConfigSpec": {"preInstalledK0s": true}})), "pre-installed"),
-        (&in_november(json!({"k0sConfigSpec": {"downloadURL": "oci://r/k0s"}})), "registry"),
-        (&in_november(json!({"k0sConfigSpec": brief})), "below 20m"),
-        (&by_hand, "spec.version"),
-    ] {
+    for (observed, why) in
+        [(&in_november(json!({"k0sConfigSpec": brief})), "below 20m"), (&by_hand, "spec.version")]
+    {
         let plan = plan(observed);
         assert_eq!(plan.step, "Settled");
         assert!(plan.events.iter().any(|it| it.message.contains(why)), "{why}");
@@ -174,6 +209,18 @@ fn pre_installed() -> Observed {
     in_november(json!({"k0sConfigSpec": {"preInstalledK0s": true}}))
 }
 
+/// One of the hosts is the endpoint, so no rollout could end.
+fn irreplaceable(change: Value) -> Observed {
+    let mut observed = in_november(change);
+    let host = Arc::make_mut(observed.machines[1].infrastructure.as_mut().unwrap());
+    host.fact.addresses = from_value(json!([{"type": "InternalDNS", "address": "lb"}])).unwrap();
+    observed
+}
+
+fn needs_a_person() -> Observed {
+    irreplaceable(json!({"k0sConfigSpec": {"preInstalledK0s": true}}))
+}
+
 /// The value in the command that the condition offers for this Machine.
 fn offered(observed: &Observed, name: &str) -> String {
     let (reason, message) = renewed(observed).unwrap();
@@ -185,7 +232,7 @@ fn offered(observed: &Observed, name: &str) -> String {
 #[test]
 fn c96_the_condition_leads_through_the_restart_of_each_controller() {
     assert_eq!(renewed(&in_november(json!({}))), None);
-    let mut observed = pre_installed();
+    let mut observed = needs_a_person();
     for at in 0..3 {
         let value = offered(&observed, &format!("m{at}"));
         assert_eq!(value, "2027-11-01T03:48:00Z");
@@ -195,37 +242,20 @@ fn c96_the_condition_leads_through_the_restart_of_each_controller() {
 }
 
 #[test]
-fn c96_a_replacement_is_advised_until_it_is_due() {
-    let mut observed = in_november(json!({"updateStrategy": "Recreate"}));
-    let (reason, message) = renewed(&observed).unwrap();
-    assert!(reason == "ReplacementNeeded" && message.contains("set spec.rollout.after"), "{message}");
-    let mut of_class = in_november(json!({"updateStrategy": "Recreate"}));
-    of_class.cluster.as_mut().unwrap().spec.topology = from_value(json!({"version": "v1.36.3"})).unwrap();
-    assert!(renewed(&of_class).unwrap().1.contains("spec.topology.controlPlane.rollout.after"));
-
-    edit(&mut observed, json!({"rollout": {"after": "2026-11-10T00:00:00Z"}}));
-    assert!(renewed(&observed).is_none() && plan(&observed).disruptive);
-    for days in [7, 90] {
-        let rollout = json!({"before": {"certificatesExpiryDays": days}});
-        assert_eq!(renewed(&in_november(json!({"updateStrategy": "Recreate", "rollout": rollout}))), None);
-    }
+fn i30_autopilot_restarts_what_no_rollout_can_replace_whatever_the_strategy() {
+    let observed = irreplaceable(json!({"updateStrategy": "Recreate"}));
+    assert!(restarts(&observed, "m0") && renewed(&observed).is_none());
 }
 
 #[test]
-fn c96_what_no_rollout_can_replace_is_restarted() {
-    let after = json!({"after": "2026-11-10T00:00:00Z"});
-    let sqlite = json!({"k0s": {"spec": {"storage": {"type": "kine"}}}});
-    let change =
-        json!({"replicas": 1, "updateStrategy": "Recreate", "k0sConfigSpec": sqlite, "rollout": after});
-    let mut single = with_spec(1, change);
+fn c96_a_single_host_with_a_pre_installed_k0s_needs_a_login_or_a_person() {
+    let sqlite = json!({"preInstalledK0s": true, "k0s": {"spec": {"storage": {"type": "kine"}}}});
+    let mut single = with_spec(1, json!({"replicas": 1, "k0sConfigSpec": sqlite}));
     shown(&mut single).members = None;
     single.now = pre_installed().now;
     offered(&single, "m0");
-
-    let mut is_endpoint = in_november(json!({"updateStrategy": "Recreate", "rollout": after}));
-    let host = Arc::make_mut(is_endpoint.machines[1].infrastructure.as_mut().unwrap());
-    host.fact.addresses = from_value(json!([{"type": "InternalDNS", "address": "lb"}])).unwrap();
-    offered(&is_endpoint, "m0");
+    give_logins(&mut single);
+    assert_eq!(renewed(&single), None);
 }
 
 #[test]
@@ -235,10 +265,10 @@ fn c96_only_a_restart_helps_after_the_expiry() {
     assert_eq!(plan(&still_connected).next, reconcile::Next::In(std::time::Duration::from_mins(1)));
     still_connected.now = "2026-12-31T23:54:00Z".parse().unwrap();
     offered(&still_connected, "m0");
-    for (strategy, before) in [("InPlace", None), ("Recreate", Some("ReplacementNeeded"))] {
+    for strategy in ["InPlace", "Recreate"] {
         let mut observed = in_november(json!({ "updateStrategy": strategy }));
         observed.workload = Reach::No("certificate has expired".into());
-        assert_eq!(renewed(&observed).map(|it| it.0).as_deref(), before);
+        assert_eq!(renewed(&observed), None);
         observed.now = "2027-01-01T00:00:00Z".parse().unwrap();
         offered(&observed, "m0");
     }
@@ -246,7 +276,7 @@ fn c96_only_a_restart_helps_after_the_expiry() {
 
 #[test]
 fn c97_the_offered_expiry_is_neither_later_than_the_real_one_nor_due_at_once() {
-    let (mut observed, mut values) = (pre_installed(), std::collections::BTreeSet::new());
+    let (mut observed, mut values) = (needs_a_person(), std::collections::BTreeSet::new());
     let days = |count: i64| jiff::SignedDuration::from_hours(24 * count);
     for _ in 0..1000 {
         let value: jiff::Timestamp = offered(&observed, "m0").parse().unwrap();

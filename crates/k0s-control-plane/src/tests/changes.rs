@@ -49,7 +49,10 @@ fn i9_the_records_on_machines_are_the_same_as_in_earlier_releases() {
 #[test]
 fn each_cause_of_a_rollout_is_named() {
     let local = json!({"k0s": {"spec": {"api": {"extraArgs": {"event-ttl": "1m"}}}}});
-    assert_eq!(plan(&after(json!({"k0sConfigSpec": local}))).step, "Settled");
+    assert_eq!(
+        plan(&after(json!({"rollout": {"includeNodeLocalConfig": false}, "k0sConfigSpec": local}))).step,
+        "Settled"
+    );
     for (change, cause) in [
         (
             json!({"version": "v1.36.4", "updateStrategy": "Recreate"}),
@@ -63,7 +66,7 @@ fn each_cause_of_a_rollout_is_named() {
         (json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "other"}}}}), "infrastructureRef"),
         (json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}), "spec.rollout.after"),
         (json!({"rollout": {"before": {"certificatesExpiryDays": 310}}}), "certificates expire"),
-        (json!({"rollout": {"includeNodeLocalConfig": true}, "k0sConfigSpec": local}), "only from its file"),
+        (json!({"k0sConfigSpec": local}), "only from its file"),
     ] {
         let observed = after(change);
         assert!(

@@ -149,8 +149,7 @@ fn i24_the_kubeconfig_moves_when_the_machines_are_marked_and_the_endpoint_answer
 
 #[test]
 fn i24_a_silent_endpoint_changes_no_machine_unless_a_new_one_brings_it() {
-    for (count, with_virtual) in [(1, "creating Machine"), (3, "add or replace one"), (4, "does not answer")]
-    {
+    for (count, with_virtual) in [(1, "creating Machine"), (3, "creating Machine"), (4, "does not answer")] {
         let mut observed = moving(count);
         assert_eq!((plan(&observed).step, plan(&observed).effects), ("NewEndpointUnreachable", vec![]));
         add_virtual_address(&mut observed);

@@ -11,7 +11,7 @@ use super::repair::{created, repairing};
 use super::*;
 use crate::model::annotations::{AUDIT_RULES, CONFIG_HASH};
 use crate::model::{Action, Original};
-use crate::rules::{copy, keyring, up_to_date};
+use crate::rules::{copy, keyring};
 
 pub fn generation(number: i32) -> Value {
     json!({"secretsEncryption": {"keyGeneration": number}})
@@ -340,7 +340,7 @@ fn a_first_controller_that_never_served_is_replaced_when_the_keys_of_its_databas
 }
 
 fn has_drifted(observed: &Observed) -> bool {
-    observed.machines.iter().any(|it| up_to_date::has_drifted(observed, it))
+    observed.machines.iter().any(|it| crate::rules::node_local::has_drifted(observed, it))
 }
 
 #[test]
@@ -351,8 +351,10 @@ fn a_rollout_that_is_due_is_not_advised_again() {
         plan(&observed).conditions.into_iter().find(|it| it.type_ == "K0sConfigSynced").unwrap().reason
     };
     let mut spec = k0s_spec(&json!({"api": {"extraArgs": {"v": "2"}}}));
+    assert_eq!(reason(spec.clone()), "Pending");
+    spec["rollout"] = json!({"includeNodeLocalConfig": false});
     assert_eq!(reason(spec.clone()), "NodeLocalDrift");
-    spec["rollout"] = json!({"after": with_controllers(3).now});
+    spec["rollout"]["after"] = json!(with_controllers(3).now);
     assert_eq!(reason(spec), "Synced");
 }
 

@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use reconcile::Effect;
 use serde_json::{Value, json};
 
-use super::{control_node, edit, machine, patch_machines, shown, with_spec};
+use super::{control_node, edit, give_logins, machine, patch_machines, shown, with_spec};
 use crate::model::{Action, Observed};
 use crate::plan::plan;
 
@@ -147,7 +147,12 @@ fn i46_a_flag_that_etcd_3_7_lacks_holds_back_1_37_until_it_is_replaced() {
     is_held(&observed, &["storage.etcd", "with --corrupt-check-time"]);
     let corrected = json!({"rawArgs": ["--corrupt-check-time", "1h"]});
     edit(&mut observed, json!({"k0sConfigSpec": config(corrected)}));
-    is_held(&observed, &["Machine m0", "includeNodeLocalConfig"]);
+    assert!(plan(&observed).message.starts_with("creating Machine"));
+    let mut on_hosts = observed.clone();
+    give_logins(&mut on_hosts);
+    assert!(plan(&on_hosts).message.starts_with("restarting k0s"), "{}", plan(&on_hosts).message);
+    edit(&mut observed, json!({"rollout": {"includeNodeLocalConfig": false}}));
+    is_held(&observed, &["Machine m0", "spec.rollout.after"]);
     edit(&mut observed, json!({"rollout": {"includeNodeLocalConfig": true}}));
     assert!(plan(&observed).message.starts_with("creating Machine"), "{}", plan(&observed).message);
 }

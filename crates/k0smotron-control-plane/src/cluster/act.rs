@@ -108,6 +108,7 @@ pub(super) async fn act(
         }
         Action::RestoreKeys(snapshot) => actor.restore_keys(snapshot).await,
         Action::RevokeOldTokens => actor.revoke_old_tokens().await,
+        Action::SeparateCopy => actor.separate_copy().await,
         Action::ReplaceCas => actor.replace_cas().await,
         Action::ChangeKeyring(change) => {
             encryption::write(reconcile, actor.key_place(), seen.keyring(), *change).await

@@ -42,7 +42,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     conditions.extend(situation.rotation.condition());
     quorum::add(situation, &mut conditions);
     let mut status = with_counts(seen);
-    status.restore = recovery::add(situation, &mut conditions);
+    status.restore = recovery::add(situation, &mut conditions).map(Box::new);
     status.health = health::add(situation, &mut conditions);
     status.upgrade_blocked_by =
         situation.blocked.as_ref().and_then(|_| upgrade::blocked_by(seen, &situation.wanted));

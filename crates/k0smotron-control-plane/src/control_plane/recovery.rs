@@ -79,7 +79,7 @@ pub fn conditions(observed: &Observed) -> impl Iterator<Item = Condition> {
 /// `status.restore`, unless that of the `k0smotron.io` Cluster answers a former spec.
 pub(super) fn status(observed: &Observed) -> Option<RestoreStatus> {
     let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours && !hosted.is_behind)?;
-    Some(RestoreStatus { observed_generation: observed.generation, ..hosted.status.restore.clone()? })
+    Some(RestoreStatus { observed_generation: observed.generation, ..*hosted.status.restore.clone()? })
 }
 
 fn unprepared(observed: &Observed) -> Option<String> {

@@ -215,7 +215,9 @@ async fn h45_a_manager_killed_after_any_write_leaves_one_token() -> Result<()> {
         assert_eq!(world.tokens(&namespace).await?, [token(&secret).token.id()], "after write {n}");
         let status = world.requests(&namespace).get("j").await?.status.context("no status")?;
         assert_eq!(status.token_id.as_deref(), Some(token(&secret).token.id()));
-        assert_eq!(status.expires_at.as_deref(), Some("never"));
+        let left =
+            status.expires_at.context("no expiry")?.parse::<jiff::Timestamp>()? - reconcile::clock::now();
+        assert!((23.0..24.0).contains(&left.total(jiff::Unit::Hour)?), "{left}");
         stop(context).await;
         if cut.is_err() {
             assert!(n > 3, "at least finalizer, id, Secret and status are written");

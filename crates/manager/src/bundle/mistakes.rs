@@ -1,5 +1,5 @@
-//! The admission policies that refuse an annotation which would cost a cluster. Our webhooks see neither Clusters of Cluster
-//! API nor changes of metadata.
+//! The admission policies that catch a mistake which would cost a cluster or its workers. Our webhooks see neither the kinds
+//! of Cluster API nor changes of metadata.
 
 use api::time_to_live::{DELETE_AFTER, DELETION_PROTECTION as LABEL};
 use serde_json::{Value, json};
@@ -66,6 +66,40 @@ pub(super) fn protection_as_annotation(name: &str) -> Vec<Value> {
         }],
     });
     vec![policy(name, &spec), binding(name, name, json!({}))]
+}
+
+/// Warns of a new version for hosts that have their k0s already (C-99).
+pub(super) fn pre_installed(name: &str) -> Vec<Value> {
+    let of_class = "dyn(object).spec.?topology.?variables.orValue([])\
+        .exists(it, it.name == 'k0s' && it.value.?preInstalled.orValue(false) == true)";
+    let of_template = "dyn(object).spec.template.spec.bootstrap.?configRef.?name.orValue('') == params.metadata.name \
+        && params.spec.template.?spec.?preInstalledK0s.orValue(false)";
+    let cases = [
+        ("clusters", "topology", of_class, None),
+        ("machinedeployments", "template.?spec", of_template, Some("K0sWorkerConfigTemplate")),
+    ];
+    let each = cases.into_iter().flat_map(|(resource, path, is_pre_installed, parameter)| {
+        let [new, old] = ["object", "oldObject"].map(|it| format!("dyn({it}).?spec.?{path}.?version.orValue('')"));
+        let mut spec = json!({
+            "failurePolicy": "Ignore",
+            "matchConstraints": {"resourceRules": [rule(&["UPDATE"], &["cluster.x-k8s.io"], &[resource])]},
+            "matchConditions": [{"name": "changes", "expression": format!("{new} != {old} && !{BY_CONTROLLER}")}],
+            "validations": [{
+                "expression": format!("!({is_pre_installed})"),
+                "message": "k0s is pre-installed, so a new worker runs whatever its host has; put the new k0s and its \
+                    images on the hosts or into their image",
+            }],
+        });
+        let name = format!("{name}-{resource}");
+        let mut binding = binding(&name, &name, json!({}));
+        binding["spec"]["validationActions"] = json!(["Warn"]);
+        if let Some(kind) = parameter {
+            spec["paramKind"] = json!({"apiVersion": "bootstrap.cluster.x-k8s.io/v1beta2", "kind": kind});
+            binding["spec"]["paramRef"] = json!({"selector": {}, "parameterNotFoundAction": "Allow"});
+        }
+        [policy(&name, &spec), binding]
+    });
+    each.collect()
 }
 
 fn rule(operations: &[&str], groups: &[&str], resources: &[&str]) -> Value {

@@ -55,6 +55,8 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     let mut all = labelled(&name(""));
     all.extend(namespaces_of_secrets(&name("-secrets")));
     if bundle.serves_cluster_api() {
+        all.extend(mistakes::pre_installed(&format!("k0smotron-pre-installed{}", bundle.suffix())));
+        all.extend(last_controller(&format!("k0smotron-last-controller{}", bundle.suffix())));
         for (part, group, kind) in [
             ("-hosted", "k0smotron.io", "Cluster"),
             ("-cluster-api", "cluster.x-k8s.io", "Cluster"),
@@ -87,6 +89,26 @@ fn labelled(name: &str) -> Vec<Value> {
             "expression": format!("{GOES_ANYWAY} || request.resource.resource != 'clusters' && ({BY_CONTROLLER} || {BY_COLLECTOR})"),
             "reason": "Forbidden",
             "messageExpression": format!("'it is protected from deletion; to lift that, run `' + {}", label_it("-")),
+        }],
+    });
+    vec![policy(name, &spec), binding(name, name, json!({}))]
+}
+
+/// Protects the Machine of the only controller, and the infrastructure machine of each (I-48).
+fn last_controller(name: &str) -> Vec<Value> {
+    let spec = json!({
+        "failurePolicy": "Fail",
+        "matchConstraints": {
+            "objectSelector": {"matchLabels": {api::records::KEEPS_CLUSTER: "true"}},
+            "resourceRules": [deletions(&["cluster.x-k8s.io"], "machines"), deletions(&["infrastructure.cluster.x-k8s.io"], "*")],
+        },
+        "validations": [{
+            "expression": format!("{GOES_ANYWAY} || {BY_CONTROLLER} || {BY_COLLECTOR}"),
+            "reason": "Forbidden",
+            "messageExpression": "request.resource.group != 'cluster.x-k8s.io' \
+                ? 'its provider would destroy the host of a controller at once; delete its Machine instead' \
+                : 'it is the only controller of its cluster; to replace it, set spec.rollout.after of the K0sControlPlane to \
+                the current time, or to lose it, annotate it with k0smotron.io/discard-last-controller=' + string(oldObject.metadata.uid)",
         }],
     });
     vec![policy(name, &spec), binding(name, name, json!({}))]

@@ -44,8 +44,8 @@ const BOOTSTRAP: &[Rule] = &[
     ("cluster.x-k8s.io", &["machinepools"], WATCH),
     // Only the infrastructure object tells whether large data reaches its host.
     ("infrastructure.cluster.x-k8s.io", &["*"], GET),
-    // For the condition NodeLinked.
-    ("cluster.x-k8s.io", &["machines/status"], PATCH),
+    // For the condition NodeLinked, and to end the drain of a dead Node.
+    ("cluster.x-k8s.io", &["machines", "machines/status"], PATCH),
     ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs", "k0sworkerconfigs"], READ),
     ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs/status", "k0sworkerconfigs/status"], PATCH),
 ];
@@ -256,7 +256,11 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     all
 }
 
-/// ClusterRoles for users, which are aggregated to `view`, `edit` and `admin`.
+/// The kinds that have no field for a command, a file, a data source or a key, and so none that could hold a secret.
+const WITHOUT_SECRETS: [&str; 3] = ["JoinTokenRequest", "RemoteCluster", "RemoteClusterTemplate"];
+
+/// ClusterRoles for users. All but `reader` are aggregated to the role of that name in Kubernetes, whose `view` promises
+/// that it shows no secrets.
 fn for_users() -> Vec<Value> {
     const GROUPS: [&str; 4] = [
         "k0smotron.io",
@@ -265,26 +269,27 @@ fn for_users() -> Vec<Value> {
         "infrastructure.cluster.x-k8s.io",
     ];
     let write = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"];
-    [("view", READ), ("edit", &write[..]), ("admin", &write[..])]
+    [("view", READ), ("reader", READ), ("edit", &write[..]), ("admin", &write[..])]
         .into_iter()
         .map(|(name, verbs)| {
-            let kinds = api::kinds::KINDS;
-            let rules: Vec<Value> = GROUPS
-                .iter()
-                .map(|group| {
-                    let plurals: Vec<_> =
-                        kinds.iter().filter(|kind| kind.group == *group).map(|kind| kind.plural).collect();
-                    json!({ "apiGroups": [group], "resources": plurals, "verbs": verbs })
-                })
-                .collect();
-            json!({
+            let kinds =
+                api::kinds::KINDS.iter().filter(|it| name != "view" || WITHOUT_SECRETS.contains(&it.kind));
+            let of_group = |group: &&str| {
+                let plurals: Vec<_> =
+                    kinds.clone().filter(|it| it.group == *group).map(|it| it.plural).collect();
+                (!plurals.is_empty())
+                    .then(|| json!({ "apiGroups": [group], "resources": plurals, "verbs": verbs }))
+            };
+            let mut role = json!({
                 "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
-                "metadata": {
-                    "name": format!("k0smotron-{name}"),
-                    "labels": { (format!("rbac.authorization.k8s.io/aggregate-to-{name}")): "true" },
-                },
-                "rules": rules,
-            })
+                "metadata": { "name": format!("k0smotron-{name}") },
+                "rules": GROUPS.iter().filter_map(of_group).collect::<Vec<_>>(),
+            });
+            if name != "reader" {
+                role["metadata"]["labels"][format!("rbac.authorization.k8s.io/aggregate-to-{name}")] =
+                    json!("true");
+            }
+            role
         })
         .collect()
 }

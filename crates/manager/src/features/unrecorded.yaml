@@ -245,3 +245,12 @@ names:
 - k0smotron.io/keeps-pod
 # An older manager takes only the Snapshots that the spec names, and deletes no data because of these.
 - k0smotron.io/hosted-backup k0smotron.io/machines-backup k0smotron.io/skipped-snapshot k0smotron.io/snapshot-before-deletion
+# An older manager neither restarts controllers over a login nor replaces them for their files or certificates. A restart that
+# has begun ends on the host, and its answer is read again after the next upgrade.
+- k0smotron.io/restart k0smotron.io/restarted k0smotron.io/node-local-config k0smotron.io/renewal-not-before
+# It comes only with spec.rollout.replaceFirstMachine, which is a feature.
+- k0smotron.io/ca-keys-in-user-data
+# An older manager has no such policy, and holds the Machine until it also has k0smotron.io/skip-etcd-leave.
+- k0smotron.io/keeps-cluster k0smotron.io/discard-last-controller
+# An older manager moves the proxy back at its next renewal.
+- k0smotron.io/proxy-namespace

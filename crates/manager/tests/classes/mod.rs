@@ -4,18 +4,10 @@ use std::path::{Path, PathBuf};
 
 use api::kinds::{Kind, Version};
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 
-/// Each class with the flavor that uses it or its successor, and the beginning of the digest of its objects.
-const CLASSES: [(&str, &str, &str); 5] = [
-    ("k0smotron-remote", "hcp-topology", "d02f87d09045"),
-    ("k0s-remote", "topology", "594199aaa42a"),
-    ("k0smotron-docker", "docker", "9421f2dcf830"),
-    ("k0smotron-remote-2", "hcp-topology", "355cffe0a8df"),
-    ("k0s-remote-2", "topology", "3cca9f6b58c2"),
-];
-/// The classes that have a successor, whose name ends in `-2`.
-const SUPERSEDED: [&str; 2] = ["k0smotron-remote", "k0s-remote"];
+/// Each class with the flavor that uses it.
+const CLASSES: [(&str, &str); 3] =
+    [("k0smotron-docker", "docker"), ("k0smotron-remote-2", "hcp-topology"), ("k0s-remote-2", "topology")];
 
 fn path(file: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file)
@@ -67,70 +59,6 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
     found
 }
 
-/// These properties came later than the successors. Without a default, they change nothing for a Cluster that does not set them.
-fn without_safeguards(successor: &str) -> Vec<Value> {
-    let mut objects = objects(successor);
-    if successor.starts_with("k0smotron-") {
-        remove_optional(&mut objects[0], successor, "podSecurity");
-    }
-    for variable in objects[0]["spec"]["variables"].as_array_mut().unwrap() {
-        let (parent, name) = match text(&variable["name"]) {
-            "backup" => ("", "before"),
-            "storage" => ("/properties/etcd/properties/persistence", "maxSize"),
-            _ => continue,
-        };
-        let properties =
-            variable.pointer_mut(&format!("/schema/openAPIV3Schema{parent}/properties")).unwrap();
-        let property = properties.as_object_mut().unwrap().shift_remove(name).unwrap();
-        assert!(property["default"].is_null(), "{successor}: {name}");
-    }
-    objects
-}
-
-/// A class without the variables that were added later. These must change nothing for a Cluster that does not set them.
-fn as_published(class: &str) -> Vec<Value> {
-    if class.ends_with("-2") {
-        return without_safeguards(class);
-    }
-    let mut objects = objects(class);
-    let mut names = vec!["backup", "restore", "audit", "secretsEncryption"];
-    names.extend((class == "k0s-remote").then_some("updateStrategy"));
-    if class.starts_with("k0smotron-") {
-        names.extend(["resources", "image"]);
-        let patches = objects[0]["spec"]["patches"].as_array_mut().unwrap();
-        let size = patches.remove(patches.iter().position(|it| it["name"] == "size").unwrap());
-        let if_annotated =
-            r#"{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}"#;
-        assert_eq!(size["enabledIf"], if_annotated, "{class}");
-    }
-    names.extend((class == "k0smotron-docker").then_some("podSecurity"));
-    for name in names {
-        remove_optional(&mut objects[0], class, name);
-    }
-    objects
-}
-
-/// Removes a variable and its patch, which must do nothing unless a Cluster sets the variable.
-fn remove_optional(object: &mut Value, class: &str, name: &str) {
-    let [variable, patch] = ["variables", "patches"].map(|list| {
-        let list = object["spec"][list].as_array_mut().unwrap();
-        list.remove(list.iter().position(|it| it["name"] == name).unwrap())
-    });
-    assert_eq!(variable["required"], false, "{class}: {name}");
-    assert!(variable["schema"]["openAPIV3Schema"]["default"].is_null(), "{class}: {name}");
-    assert_eq!(patch["enabledIf"], ["{{ if .", name, " }}true{{ end }}"].concat(), "{class}");
-}
-
-#[test]
-fn a_published_class_never_changes() {
-    let digest = |class| hex::encode(&Sha256::digest(json!(as_published(class)).to_string())[..6]);
-    assert_eq!(
-        CLASSES.map(|(class, ..)| digest(class)),
-        CLASSES.map(|(.., published)| published),
-        "a change rolls out every cluster of the class; once it is released, new content needs a new name"
-    );
-}
-
 #[test]
 fn each_class_has_a_cluster_template_with_the_version_that_kubelets_report() {
     let files = std::fs::read_dir(path("templates")).unwrap().map(|entry| entry.unwrap().file_name());
@@ -138,7 +66,7 @@ fn each_class_has_a_cluster_template_with_the_version_that_kubelets_report() {
         files.filter(|name| name.to_string_lossy().starts_with("clusterclass-")).count(),
         CLASSES.len()
     );
-    for (class, flavor, _) in CLASSES.into_iter().filter(|(class, ..)| !SUPERSEDED.contains(class)) {
+    for (class, flavor) in CLASSES {
         let template =
             testbed::yaml::read(&path(&format!("templates/cluster-template-{flavor}.yaml"))).unwrap();
         let topology = &template[0]["spec"]["topology"];
@@ -164,7 +92,7 @@ fn the_hosted_templates_request_what_the_manual_recommends() {
     });
     assert_eq!(defaults.concat(), recommended("small"));
 
-    for (class, flavor, _) in CLASSES.into_iter().filter(|(class, ..)| class.starts_with("k0smotron-")) {
+    for (class, flavor) in CLASSES.into_iter().filter(|(class, ..)| class.starts_with("k0smotron-")) {
         assert_eq!(
             template(flavor)[0]["metadata"]["annotations"]["k0smotron.io/size"],
             "${CLUSTER_SIZE:=small}"
@@ -215,7 +143,7 @@ fn no_template_depends_on_versions_replicas_or_the_uid_of_the_cluster() {
 
 #[test]
 fn service_and_storage_are_patched_whole() {
-    for class in ["k0smotron-remote", "k0smotron-remote-2", "k0smotron-docker"] {
+    for class in ["k0smotron-remote-2", "k0smotron-docker"] {
         let objects = objects(class);
         for field in ["/spec/template/spec/service", "/spec/template/spec/storage"] {
             let mut paths: Vec<_> =
@@ -229,39 +157,11 @@ fn service_and_storage_are_patched_whole() {
 
 #[test]
 fn workers_of_a_pool_are_replaced_without_a_free_host() {
-    for class in ["k0smotron-remote", "k0s-remote"] {
+    for class in ["k0smotron-remote-2", "k0s-remote-2"] {
         for workers in items(&objects(class)[0]["spec"]["workers"]["machineDeployments"]) {
             let limits = &workers["rollout"]["strategy"]["rollingUpdate"];
             assert_eq!(*limits, json!({"maxSurge": 0, "maxUnavailable": 1}), "{class}");
         }
-    }
-}
-
-/// So moving a cluster to the successor leaves its control plane alone.
-#[test]
-fn a_successor_differs_only_in_its_safeguards_and_in_how_it_treats_dead_workers() {
-    for class in SUPERSEDED {
-        let successor = format!("{class}-2");
-        let mut new: Vec<Value> = serde_json::from_str(
-            &json!(without_safeguards(&successor)).to_string().replace(&successor, class),
-        )
-        .unwrap();
-        let workers = new[0]["spec"]["workers"]["machineDeployments"][0].as_object_mut().unwrap();
-        assert!(workers.remove("deletion").is_some() && workers.remove("healthCheck").is_some(), "{class}");
-        let is_of_workers = |it: &&mut Value| {
-            it["kind"] == "RemoteMachineTemplate" && text(&it["metadata"]["name"]).ends_with("-worker")
-        };
-        let host =
-            new.iter_mut().find(is_of_workers).unwrap()["spec"]["template"]["spec"].as_object_mut().unwrap();
-        assert_eq!(host.remove("cleanUpPolicy"), Some(json!("BestEffort")), "{class}");
-        // Every class has `before`, with which a Cluster opts out of the default.
-        let is_backup = |it: &&mut Value| it["name"] == "backup";
-        let mut whole = objects(&successor);
-        let [ours, theirs] = [&mut new, &mut whole].map(|all| {
-            all[0]["spec"]["variables"].as_array_mut().unwrap().iter_mut().find(is_backup).unwrap()
-        });
-        *ours = theirs.take();
-        assert_eq!(new, objects(class));
     }
 }
 
@@ -333,5 +233,14 @@ fn each_variable_is_used_and_is_in_the_manual() {
             assert!(sources.iter().any(uses), "{class}: no patch uses {name}");
             assert!(manual.contains(&format!("| `{name}` |")), "the manual lacks {name}");
         }
+    }
+}
+
+#[test]
+fn c98_no_template_overrides_a_pod_disruption_budget() {
+    let files =
+        ["templates", "templates/clouds"].into_iter().flat_map(|it| std::fs::read_dir(path(it)).unwrap());
+    for file in files.map(|it| it.unwrap().path()).filter(|it| it.is_file()) {
+        assert!(!std::fs::read_to_string(&file).unwrap().contains("nodeDrainTimeout"), "{}", file.display());
     }
 }

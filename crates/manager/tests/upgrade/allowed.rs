@@ -107,6 +107,16 @@ fn keeps_an_empty_dir(change: &Change) -> bool {
     })
 }
 
+/// What may change since all releases up to adbdf4fc on controllers: records in their metadata, which start no rollout.
+fn accepts_a_controller(change: &Change) -> bool {
+    let is_label = change.path == "/metadata/labels/k0smotron.io/keeps-cluster";
+    is_label
+        // Another remedy for the same difference.
+        || change.path == "/status/conditions/K0sConfigSynced/message"
+        || (change.object.0 == "machines"
+            && change.path == "/metadata/annotations/k0smotron.io/node-local-config")
+}
+
 /// Both releases have the same version number, but only 138be96 lacks Snapshots.
 fn is_first_release(base: &Release) -> bool {
     !base.bundle.iter().any(|it| it["metadata"]["name"] == "snapshots.k0smotron.io")
@@ -162,9 +172,12 @@ pub fn findings(
             // Backup tools select PVCs by this label.
             || (change.object.0 == "persistentvolumeclaims" && change.path == "/metadata/labels/cluster.x-k8s.io/cluster-name")
     };
-    let changes = changes
-        .iter()
-        .filter(|it| !labels::is_expected(it, releases) && !is_mark_or_policy(it) && !keeps_an_empty_dir(it));
+    let changes = changes.iter().filter(|it| {
+        !labels::is_expected(it, releases)
+            && !is_mark_or_policy(it)
+            && !keeps_an_empty_dir(it)
+            && !accepts_a_controller(it)
+    });
     let changes = changes.filter(|it| !(is_before_adbdf4fc && came_with_adbdf4fc(it))).filter(|it| {
         !((!base.has_security() && reports_progress(it)) || (is_first_release(base) && is_allowed(it)))
     });

@@ -150,7 +150,9 @@ fn unhealthy(objects: &Snapshot) -> Vec<String> {
         for type_ in SETTLED.iter().filter(|it| it.0 == id.0).flat_map(|it| it.1.split(' ')).chain(encrypted)
         {
             let condition = &object["status"]["conditions"][type_];
-            if condition["status"] != "True"
+            // The test has edited this control plane under a release that changes no controller for that.
+            let is_intended = id.1 == "tunnel" && condition["reason"] == "NodeLocalDrift";
+            if (condition["status"] != "True" && !is_intended)
                 || condition["observedGeneration"] != object["metadata"]["generation"]
             {
                 found.push(format!("{id:?} {type_}: {condition}"));

@@ -93,6 +93,11 @@ async fn under_running_clusters(release: Release) -> Result<()> {
 
 async fn there_and_back(base: Release, new: Release) -> Result<()> {
     let mut bed = Box::pin(Bed::with_clusters_of(&base)).await?;
+    // The base leaves the controller as it is, and so must the new release.
+    let flag =
+        serde_json::json!({"k0sConfigSpec": {"k0s": {"spec": {"api": {"extraArgs": {"event-ttl": "30m"}}}}}});
+    bed.actors[1].objects.patch("K0sControlPlane", "cp", serde_json::json!({"spec": flag})).await?;
+    bed.settles().await?;
     let mut findings = Vec::new();
     // Setting the clusters up takes longer than a switch, so the same ones are upgraded with and without the setting.
     let copying = new.with_instance_labels();

@@ -127,9 +127,52 @@ fn the_only_copy_of_the_data_goes_only_if_a_user_insists_and_no_second_cluster_f
     delete(&mut facts, 0);
     assert_eq!(decide(&facts), Step::Wait(Cause::OnlyCopy("m1".into())));
     facts.machines[0].skip_leave = true;
+    assert_eq!(decide(&facts), Step::Wait(Cause::LastController("m1".into())));
+    facts.machines[0].discard = true;
     assert_eq!(decide(&facts), Step::Release("m1".into()));
     (facts.machines, facts.workload) = (Vec::new(), None);
     assert_eq!(decide(&facts), Step::Wait(Cause::AllLost));
+}
+
+#[test]
+fn i48_skipping_the_leave_of_every_controller_releases_none_even_in_an_outage() {
+    let mut facts = healthy(LeaveLevel::L3, 3, 3);
+    facts.workload = None;
+    for index in 0..3 {
+        delete(&mut facts, index);
+        facts.machines[index].skip_leave = true;
+    }
+    assert_eq!(decide(&facts), Step::Wait(Cause::LastController("m1".into())));
+    facts.machines[0].skip_leave = false;
+    assert_eq!(decide(&facts), Step::Release("m2".into()));
+}
+
+#[test]
+fn i47_only_a_single_controller_is_restarted_while_the_cluster_does_not_answer() {
+    for (count, step) in [(1, Step::RestartByLogin("m1".into())), (3, Step::Wait(Cause::Unreachable))] {
+        let facts = healthy(LeaveLevel::L3, count, count);
+        assert_eq!(
+            decide(&Facts {
+                workload: None,
+                lasting_outage: true,
+                restarts_by_login: vec!["m1".into()],
+                ..facts
+            }),
+            step
+        );
+    }
+}
+
+#[test]
+fn i47_controllers_restart_over_a_login_one_at_a_time() {
+    let mut facts = healthy(LeaveLevel::L3, 3, 3);
+    facts.restarts_by_login = vec!["m2".into(), "m3".into()];
+    assert_eq!(decide(&facts), Step::RestartByLogin("m2".into()));
+    facts.machines[1].restarting = true;
+    assert_eq!(decide(&facts), Step::Wait(Cause::Updating("m2".into())));
+    facts.machines[1].restarting = false;
+    facts.hold = Some(Cause::RolloutPaused);
+    assert_eq!(decide(&facts), Step::Wait(Cause::RolloutPaused));
 }
 
 #[test]

@@ -13,11 +13,13 @@ macro_rules! bodies {
 bodies! {
     BEGIN = "keep.sh" "disks.sh" "begin.sh";
     /// Resets k0s, then removes everything else that the bootstrap has written.
-    CLEAN = "hold.sh" "disks.sh" "volumes.sh" "clean.sh" "sweep.sh";
+    CLEAN = "hold.sh" "disks.sh" "volumes.sh" "remains.sh" "clean.sh" "sweep.sh";
     FINISH = "finish.sh";
     FOLLOW = "follow.sh";
     INSPECT = "services.sh" "inspect.sh";
     LOCK = "lock.sh";
+    /// This one calls the function `service_failure`.
+    RESTART = "hold.sh" "restart.sh";
     /// This one becomes a file on the host, and is used without the common part.
     RUNNER = "runner.sh";
     SERVICE = "service.sh";
@@ -68,4 +70,41 @@ pub(super) fn clean_up_file() -> String {
 /// A text as one word of a POSIX shell, always in single quotes.
 pub(super) fn quote(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+#[test]
+fn r61_only_the_chains_of_the_cluster_and_the_rules_that_lead_to_them_are_deleted() {
+    let saved = r#"*nat
+:PREROUTING ACCEPT [0:0]
+:DOCKER - [0:0]
+:KUBE-SERVICES - [0:0]
+:CNI-HOSTPORT-DNAT - [0:0]
+:CNI-DN-1 - [0:0]
+:CNI-DN-2 - [0:0]
+-A PREROUTING -m comment --comment "kubernetes service portals" -j KUBE-SERVICES
+-A PREROUTING -m comment --comment "mine, before -j KUBE-SERVICES" -j DOCKER
+-A PREROUTING -j CNI-HOSTPORT-DNAT
+-A POSTROUTING -m set --match-set kube-router-pod-subnets src -j MASQUERADE
+-A KUBE-SERVICES -d 10.96.0.1/32 -j DNAT --to-destination 10.0.0.1:6443
+-A CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"mynet\" id: \"1\"" -j CNI-DN-1
+-A CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"podman\" id: \"2\"" -j CNI-DN-2
+COMMIT
+*filter
+:INPUT DROP [0:0]
+-A INPUT -p tcp --dport 22 -j ACCEPT
+-A INPUT -i kube-bridge -j ACCEPT
+COMMIT"#;
+    let expected = r#"*nat
+:KUBE-SERVICES - [0:0]
+:CNI-DN-1 - [0:0]
+-D PREROUTING -m comment --comment "kubernetes service portals" -j KUBE-SERVICES
+-D POSTROUTING -m set --match-set kube-router-pod-subnets src -j MASQUERADE
+-D CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"mynet\" id: \"1\"" -j CNI-DN-1
+-X KUBE-SERVICES
+-X CNI-DN-1
+COMMIT
+"#;
+    let script = concat!(include_str!("scripts/remains.sh"), r#"printf '%s\n' "$1" | deletions"#);
+    let output = std::process::Command::new("sh").args(["-c", script, "sh", saved]).output().unwrap();
+    assert_eq!(String::from_utf8(output.stdout).unwrap(), expected);
 }

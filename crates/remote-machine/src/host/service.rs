@@ -22,7 +22,7 @@ pub async fn service_failure(
     Ok(message(&output.out, owner, secrets))
 }
 
-fn message(output: &str, owner: &Owner, secrets: &[&str]) -> Option<String> {
+pub(super) fn message(output: &str, owner: &Owner, secrets: &[&str]) -> Option<String> {
     let value = |name: &str| output.lines().find_map(|line| line.strip_prefix(name));
     if value("owner ").is_some_and(|mark| !owner.is(mark)) {
         return None;

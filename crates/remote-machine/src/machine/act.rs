@@ -32,6 +32,8 @@ pub enum Action {
     Probe,
     /// Ask the host why k0s fails, and what an update needs to know.
     Check,
+    /// Restart k0s for the control plane.
+    Restart,
     /// Clean the host.
     CleanUp,
     /// Cancel work on the host, and forget how it ended.
@@ -106,6 +108,7 @@ pub(super) async fn act(
             });
         }
         Action::Check => check(controller, reconcile, observed).await?,
+        Action::Restart => super::restart::act(controller, reconcile, observed).await?,
         Action::CleanUp => {
             let Some(route) = Route::of(controller, observed).await? else { return Ok(false) };
             let job = super::from_go::with_files(controller, observed, clean_up_job(observed)).await?;
@@ -157,7 +160,7 @@ async fn check(
     Ok(())
 }
 
-fn start<F>(
+pub(super) fn start<F>(
     controller: &RemoteMachines,
     reconcile: &Reconcile<RemoteMachine>,
     observed: &Observed,

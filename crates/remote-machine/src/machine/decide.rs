@@ -152,7 +152,8 @@ pub enum Step {
 /// 6. Without a Machine and its Cluster it waits and writes nothing (K-8).
 /// 7. The finalizer comes before everything else.
 /// 8. A host that is bootstrapped stays so: it is only asked for the last error of k0s, and only while its Machine is
-///    not healthy (R-2, R-37, `service.rs`), and inspected before some updates in place (R-57, `survey.rs`).
+///    not healthy (R-2, R-37, `service.rs`), and inspected before some updates in place (R-57, `survey.rs`). Its k0s is
+///    restarted when its control plane asks for that (I-47, `restart.rs`).
 /// 9. Work on the host that has succeeded is reported, and work in progress is watched, whatever else has changed.
 /// 10. It waits for the infrastructure of the Cluster and for the bootstrap data, and reports what the user has to
 ///     correct. When the data exists, a host of the pool is reserved, and its fields are copied (`pooled.rs`). A

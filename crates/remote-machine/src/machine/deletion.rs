@@ -70,7 +70,9 @@ fn on_host(observed: &Observed) -> Step {
         Some((State::NotOurs { why, .. }, _)) => {
             return remove_finalizer(&format!("{why}, so it was left as it is"), false);
         }
-        Some((State::Running { .. }, Work::Provision | Work::LogIn | Work::Check)) => return Step::Cancel,
+        Some((State::Running { .. }, Work::Provision | Work::LogIn | Work::Check) | (_, Work::Restart)) => {
+            return Step::Cancel;
+        }
         _ => {}
     }
     // A host that may not even answer must not hold up this deletion.

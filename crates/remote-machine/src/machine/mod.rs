@@ -22,6 +22,7 @@ mod objects;
 mod observe;
 mod plan;
 mod pooled;
+mod restart;
 pub(crate) mod retry;
 mod route;
 mod secrets;

@@ -8,7 +8,7 @@ use reconcile::{Effect, Event, Next, Plan};
 use super::act::Action;
 use super::decide::{Step, decide};
 use super::observe::Observed;
-use super::{addresses, choice, host_keys, objects, pooled, retry, service, status, survey};
+use super::{addresses, choice, host_keys, objects, pooled, restart, retry, service, status, survey};
 use crate::key;
 use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION};
 use crate::pool::{inventory, writes};
@@ -79,6 +79,11 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::AddFinalizer => {
             effects.push(Effect::AddFinalizer);
             ("AddFinalizer", "our finalizer is added".to_owned())
+        }
+        Step::Settled if let Some((effect, again)) = restart::next(observed) => {
+            effects.extend(effect);
+            next = again;
+            ("Restart", "k0s is restarted for its control plane".to_owned())
         }
         Step::Settled => {
             let copied =

@@ -145,6 +145,14 @@ async fn a_busy_sts_is_asked_again_and_a_refusal_is_remembered_briefly() {
 }
 
 #[tokio::test]
+async fn a_token_counts_as_invalid_only_if_the_sts_keeps_saying_so() {
+    let manager = Manager::start().await;
+    manager.world().errors = vec![(400, "<Code>InvalidIdentityToken</Code>".into()); 4];
+    assert!(manager.session("a", "arn:1").await.unwrap_err().contains("trusts this cluster's issuer"));
+    manager.session("b", "arn:1").await.unwrap();
+}
+
+#[tokio::test]
 async fn an_answer_has_a_limited_size() {
     let manager = Manager::start().await;
     manager.world().errors = vec![(200, " ".repeat(1 << 20)); 3];

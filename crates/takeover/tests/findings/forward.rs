@@ -262,8 +262,8 @@ pub const EXAMPLES: &[Example] = &[
     ),
     (
         Code::Difference,
-        |w| w.worker(json!({"args": ["--debug && sync"]})),
-        |w| w.worker(json!({"args": ["--debug"], "postK0sCommands": ["sync"]})),
+        |w| w.worker(json!({"args": ["--data-dir=/a&&sync"]})),
+        |w| w.worker(json!({"args": ["--data-dir=/a"], "postK0sCommands": ["sync"]})),
     ),
     (
         Code::Difference,

@@ -30,7 +30,7 @@ fn calls(k0s: &Value, argument: &str, logged: &str, failing_calls: &str) -> Vec<
     let args = [format!("--data-dir={data}"), format!("--config={data}/k0s.yaml")];
     let observed = joining(spec(json!({"args": args, "k0s": k0s})));
     let spec = &observed.host.config.spec;
-    let parts = Parts::new(spec, observed.host.owner.as_ref().unwrap()).unwrap();
+    let parts = Parts::new(spec, observed.host.owner.as_ref().unwrap(), None).unwrap();
     let token = BootstrapToken::new("abcdef", "0123456789abcdef").unwrap();
     let token =
         JoinToken { role: Role::Controller, server: "https://[::1]:9443".into(), ca: Vec::new(), token };

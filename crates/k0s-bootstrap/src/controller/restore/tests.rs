@@ -25,7 +25,7 @@ fn rendered_with(storage: &str, args: &[&str], proxy: Option<&str>) -> anyhow::R
         .into_iter()
         .chain(proxy.map(|it| ("proxy", it)))
         .map(|(key, value)| (key.to_owned(), value.to_owned().into()));
-    add(Ours::default(), &Parts::new(&spec, &owner).unwrap(), Some(source.collect()))
+    add(Ours::default(), &Parts::new(&spec, &owner, None).unwrap(), Some(source.collect()))
 }
 
 #[test]

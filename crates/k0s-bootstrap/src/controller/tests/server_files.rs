@@ -15,7 +15,7 @@ fn rendered(format: &str, keyring: SecretBytes) -> (String, anyhow::Result<Optio
         "files": [{"path": PATH, "permissions": "0600", "contentFrom": {"secretRef": {"name": "s", "key": "k"}}}],
     })));
     let spec = &observed.host.config.spec;
-    let parts = Parts::new(spec, observed.host.owner.as_ref().unwrap()).unwrap();
+    let parts = Parts::new(spec, observed.host.owner.as_ref().unwrap(), None).unwrap();
     let ours =
         ours(&parts, &spec.config, "lb:6443", Secrets { keys: Data::new(), token: None, tunnel: None })
             .unwrap();

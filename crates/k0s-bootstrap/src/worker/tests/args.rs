@@ -124,3 +124,14 @@ fn c92_the_config_names_a_label_on_which_its_kubelet_exits() {
     );
     assert_eq!(warnings("topology.kubernetes.io/zone"), "");
 }
+
+#[test]
+fn c92_the_config_names_a_taint_without_an_effect() {
+    let events = plan(&observed(json!({"args": ["--taints=gpu=true"]}), false)).events;
+    let warning = events.into_iter().find(|it| it.warning).unwrap();
+    assert_eq!(warning.reason, "ArgumentRefused");
+    assert!(
+        warning.message.starts_with("spec.args: no Node joins with the taint \"gpu=true\""),
+        "{warning:?}"
+    );
+}

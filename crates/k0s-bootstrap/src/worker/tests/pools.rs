@@ -38,6 +38,17 @@ fn c30_the_data_stays_if_a_change_means_nothing_for_it() {
 }
 
 #[test]
+fn c34_the_token_of_a_pool_is_replaced_without_a_new_name_an_event_or_another_status() {
+    let due = pool(json!({"now": "2026-01-01T00:30:00Z"}));
+    let (rotation, settled) = (plan(&due), plan(&pool(json!({}))));
+    assert_eq!(rotation.effects, [Effect::Act(Action::MakeData(Write::Replace))]);
+    assert_eq!((rotation.status, rotation.events), (settled.status, vec![]));
+    assert_eq!(reason(&due).1, "Available");
+    let silent = Observed { served: Some(workload::Reach::No("down".into())), ..due };
+    assert_eq!(decide(&silent), Step::Host(HostStep::ExtendToken));
+}
+
+#[test]
 fn data_of_an_earlier_release_counts_as_current_unless_its_config_has_an_unseen_change() {
     let step = |seen: Value| {
         decide(&pool(json!({"data": {"inputs": null}, "status": {"observedGeneration": seen}})))

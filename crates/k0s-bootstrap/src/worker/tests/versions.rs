@@ -43,3 +43,14 @@ fn c90_a_kubelet_that_cluster_api_never_counts_as_up_to_date_gets_a_way_out() {
         assert!(found.iter().zip(expected).all(|(found, (_, part))| found.1.contains(part)), "{found:?}");
     }
 }
+
+#[test]
+fn c90_a_worker_without_any_version_gets_that_of_its_control_plane() {
+    let version = |owner: Option<&str>| {
+        let observed = with(json!({"owner": {"version": owner}, "cluster": {"version": "v1.34.2+k0s.1"}}));
+        let parts = Parts::of(&observed.host, observed.host.owner.as_ref().unwrap()).unwrap();
+        parts.version.map(|it| it.to_string())
+    };
+    assert_eq!(version(None).as_deref(), Some("v1.34.2+k0s.1"));
+    assert_eq!(version(Some("v1.33.4")).as_deref(), Some("v1.33.4+k0s.0"));
+}

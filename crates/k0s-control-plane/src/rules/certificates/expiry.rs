@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
 use jiff::{SignedDuration, Timestamp};
+use k0s::ClusterConfig;
 use kube::ResourceExt;
 use membership::Record;
 use reconcile::Effect;
@@ -33,7 +34,7 @@ impl Validity {
     /// `None` unless the controller has joined and its config has been read.
     pub fn of(observed: &Observed, machine: &OwnMachine) -> Option<Self> {
         let (Record::Joined(joined), true) = (machine.record(), machine.config_read) else { return None };
-        let lifetime = lifetime(machine);
+        let lifetime = lifetime(machine.k0s_config());
         let end = |start: Timestamp| start.checked_add(lifetime.saturating_sub(BACKDATED)).ok();
         // A move or a restore resets the creation time, and a take-over records the join late.
         let known = annotations::time(machine.object.annotations(), EXPIRY)
@@ -78,14 +79,18 @@ impl Validity {
     }
 }
 
-fn lifetime(machine: &OwnMachine) -> SignedDuration {
+/// The expiry that is recorded for a k0s that was started with this configuration, at this time or later.
+pub fn expiry_after(start: Timestamp, config: Option<&ClusterConfig>) -> Option<String> {
+    Some(format!("{:.0}", start.checked_add(lifetime(config).saturating_sub(BACKDATED)).ok()?))
+}
+
+fn lifetime(config: Option<&ClusterConfig>) -> SignedDuration {
     let of = |part: &str| {
-        let text = machine.k0s_config().and_then(|it| it.text(&format!("{part}.ca.certificatesExpireAfter")));
+        let text = config.and_then(|it| it.text(&format!("{part}.ca.certificatesExpireAfter")));
         let given = text.and_then(|it| it.parse::<SignedDuration>().ok());
         given.filter(SignedDuration::is_positive).unwrap_or(CERTIFICATE_LIFETIME)
     };
-    let has_etcd =
-        machine.k0s_config().is_some_and(|it| k0s::Storage::of::<&str>(it, &[]) == k0s::Storage::OwnEtcd);
+    let has_etcd = config.is_some_and(|it| k0s::Storage::of::<&str>(it, &[]) == k0s::Storage::OwnEtcd);
     if has_etcd { of("api").min(of("storage.etcd")) } else { of("api") }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Context as _;
 use api::backup::REPLACE_CAS;
+use api::hosted::CertificateType;
 use jiff::SignedDuration;
 use kube::ResourceExt as _;
 use pki::KeyKind;
@@ -74,7 +75,15 @@ impl Actor<'_> {
         let Self { reconcile, seen, wanted, .. } = *self;
         let opened = self.open(snapshot).await?;
         for ca in request::missing_keys(seen, wanted) {
-            let pair = keys::sealed_pair(&opened.keys, ca.as_str()).context("the Snapshot has changed")?;
+            let pair = if request::is_copy(seen, snapshot) {
+                keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, seen.now)
+                    .await?
+                    .into_iter()
+                    .next()
+            } else {
+                keys::sealed_pair(&opened.keys, ca.as_str())
+            };
+            let pair = pair.context("the Snapshot has changed")?;
             reconcile.create_new(&secrets::ca(wanted, ca, &pair)).await?;
         }
         if let Some(generation) = rotation::generation(seen) {
@@ -98,6 +107,23 @@ impl Actor<'_> {
         let map = seen.data_map().context("the record is gone")?;
         let what = Kind::ConfigMap.id(&seen.origin.namespace, &map.name);
         reconcile.patch(&what, &map.uid, &json!({"data": {"oldTokens": null}})).await
+    }
+
+    /// A workload cluster that does not answer yet is asked again, but a refusal is reported.
+    pub(super) async fn separate_copy(&self) -> anyhow::Result<bool> {
+        let Self { hosted, reconcile, seen, wanted, .. } = *self;
+        let Reach::Yes(workload) = hosted.management.workloads.of(&reconcile.key, true).await? else {
+            return Ok(false);
+        };
+        let map = seen.data_map().context("the record is gone")?;
+        let copied_at = seen.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
+        let name = wanted.certificate_secret(CertificateType::Ca);
+        let (ca, _) = keys::read_ca(hosted.context.client(), &seen.origin.namespace, &name).await?;
+        if workload.uid().await.yes().is_none() || !workload.separate_from_original(copied_at, &ca).await? {
+            return Ok(false);
+        }
+        let what = Kind::ConfigMap.id(&seen.origin.namespace, &map.name);
+        reconcile.patch(&what, &map.uid, &json!({"data": {"copiedAt": null}})).await
     }
 
     pub(super) async fn replace_cas(&self) -> anyhow::Result<bool> {

@@ -13,6 +13,10 @@ pub const ETCD_PREFIX: &str = "k0smotron.io/etcd-prefix";
 /// counts twice if that is lost.
 pub const RESTORES: &str = "k0smotron.io/restores";
 
+/// Annotation of a Cluster: the id of the data of which it is a copy. It repeats the record, so that a manager that would
+/// give the copy the original's CAs leaves it alone.
+pub const COPY_OF: &str = "k0smotron.io/copied-data";
+
 /// How far a hibernation or a restore is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataPhase {
@@ -44,6 +48,10 @@ pub struct DataRecord {
     pub restored: Option<String>,
     /// Revoked join tokens may have come back with it.
     pub has_old_tokens: bool,
+    /// The id of the data of which this is a copy with its own CAs (H-170).
+    pub copy_of: Option<String>,
+    /// When that data arrived, for as long as older objects may still tie the copy to its original.
+    pub copied_at: Option<Timestamp>,
     /// The final Snapshot of the last move since then.
     pub moved_with: Option<String>,
     /// The Snapshot that has passed its check and is being restored.
@@ -65,6 +73,7 @@ impl DataRecord {
             id: origin.uid.clone(),
             prefix: origin.etcd_prefix().to_owned(),
             restores: origin.annotations.get(RESTORES).and_then(|it| it.parse().ok()).unwrap_or_default(),
+            copy_of: origin.annotations.get(COPY_OF).cloned(),
             ..Self::default()
         }
     }
@@ -72,8 +81,19 @@ impl DataRecord {
     /// The same without a hibernation or restore.
     #[must_use]
     pub fn serving(&self) -> Self {
-        let Self { id, prefix, restores, restored, has_old_tokens, moved_with, .. } = self.clone();
-        Self { id, prefix, restores, restored, has_old_tokens, moved_with, ..Self::default() }
+        let Self { id, prefix, restores, restored, has_old_tokens, copy_of, copied_at, moved_with, .. } =
+            self.clone();
+        Self {
+            id,
+            prefix,
+            restores,
+            restored,
+            has_old_tokens,
+            copy_of,
+            copied_at,
+            moved_with,
+            ..Self::default()
+        }
     }
 
     /// The final Snapshot of a move since the last restore, even if the cluster has not woken up yet.
@@ -95,6 +115,8 @@ impl DataRecord {
             restores: text("restores").and_then(|it| it.parse().ok()).unwrap_or_default(),
             restored: text("restored"),
             has_old_tokens: text("oldTokens").is_some(),
+            copy_of: text("copyOf"),
+            copied_at: text("copiedAt").and_then(|it| it.parse().ok()),
             moved_with: text("movedWith"),
             snapshot: text("snapshot"),
             final_snapshot: text("finalSnapshot"),
@@ -117,6 +139,8 @@ impl DataRecord {
             "restores": (self.restores > 0).then(|| self.restores.to_string()),
             "restored": self.restored,
             "oldTokens": self.has_old_tokens.then_some("true"),
+            "copyOf": self.copy_of,
+            "copiedAt": self.copied_at,
             "movedWith": self.moved_with,
             "snapshot": self.snapshot,
             "finalSnapshot": self.final_snapshot,
@@ -127,10 +151,11 @@ impl DataRecord {
     }
 
     /// The annotations of the Cluster that repeat it.
-    pub fn annotations(&self, origin: &Origin) -> [(&'static str, Option<String>); 2] {
+    pub fn annotations(&self, origin: &Origin) -> [(&'static str, Option<String>); 3] {
         [
             (ETCD_PREFIX, (self.prefix != origin.name).then(|| self.prefix.clone())),
             (RESTORES, (self.restores > 0).then(|| self.restores.to_string())),
+            (COPY_OF, self.copy_of.clone()),
         ]
     }
 }

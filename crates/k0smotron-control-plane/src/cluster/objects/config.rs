@@ -45,7 +45,7 @@ impl Discovered<'_> {
 /// Annotation of a config Secret: the digest of the [`dynamic_part`] in it.
 pub const DYNAMIC_PART: &str = "k0smotron.io/dynamic-part";
 /// The key of the configuration in the ConfigMap.
-const KEY: &str = "K0SMOTRON_K0S_YAML";
+pub(super) const KEY: &str = "K0SMOTRON_K0S_YAML";
 
 /// The whole configuration, after the patches of its ConfigMap. `source` is the address of the SQL database, or the
 /// placeholder for it.

@@ -145,6 +145,15 @@ pub fn template(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Result<
 /// Applies all changes to an object of a plan. A StatefulSet there has its final pod template already, which may be the
 /// one that runs.
 pub fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
+    change_declared(wanted, object)?;
+    // Only now, because a patch may bring secrets of its own.
+    if target(object) == Some(CONFIG) {
+        super::readable_config::hide_secrets(object);
+    }
+    Ok(())
+}
+
+fn change_declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
     let Some(target) = target(object).filter(|_| sources(wanted, object).is_some()) else { return Ok(()) };
     let mut generated = object.clone();
     let chosen = (target.0 == "StatefulSet").then(|| {

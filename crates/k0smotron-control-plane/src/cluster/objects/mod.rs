@@ -21,6 +21,7 @@ pub mod nats;
 pub(super) mod owner_check;
 pub mod policies;
 pub mod probes;
+mod readable_config;
 pub(super) mod restricted;
 pub mod routes;
 pub(super) mod sample;

@@ -79,7 +79,8 @@ pub fn worker_proxy(
 ) -> DynamicObject {
     let mut data = vec![(file.as_str(), manifest.as_bytes())];
     data.extend(pair_data(pair));
-    secret(wanted, &wanted.names.worker_proxy(), Component::Ingress, &data, Some(issued_for), BTreeMap::new())
+    let place = [(super::worker_proxy::NAMESPACE.to_owned(), workload::KUBE_SYSTEM.to_owned())].into();
+    secret(wanted, &wanted.names.worker_proxy(), Component::Ingress, &data, Some(issued_for), place)
 }
 
 /// The Secret with the kubeconfig.

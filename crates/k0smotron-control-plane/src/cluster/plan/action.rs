@@ -50,10 +50,12 @@ pub enum Action {
     StartJob(WantedJob),
     /// Delete the one with this name and uid.
     RemoveJob(String, String),
-    /// Take the missing CAs and encryption keys from this Snapshot.
+    /// Take the missing CAs and encryption keys from this Snapshot. A copy gets new CAs.
     RestoreKeys(String),
     /// Delete the revoked join tokens that a restore has brought back.
     RevokeOldTokens,
+    /// Remove what ties a restored copy to its original.
+    SeparateCopy,
     /// Generate the CAs again.
     ReplaceCas,
     /// Take this step with the encryption keys.

@@ -18,12 +18,12 @@ use crate::cluster::model::tuned::TUNED;
 use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::restricted::POD_USER;
-use crate::cluster::objects::{etcd, manifests, routes, script, service, survivor};
+use crate::cluster::objects::{etcd, manifests, routes, script, service, survivor, worker_proxy};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
 use crate::cluster::rules::etcd::survivor::{is_looked_for, lacks_record};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::spec::accepted;
-use crate::cluster::rules::storage::{claims, marks, retention, self_growth};
+use crate::cluster::rules::storage::{claims, kept_cas, marks, retention, self_growth};
 use crate::cluster::rules::{mode::Mode, nodes::only_copy, permits::Set, pods::budgets};
 use crate::cluster::situation::{Situation, former_routes};
 
@@ -158,7 +158,14 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
             // The proxy would refuse the certificates of pods that do not have the new host name yet.
             let moves =
                 former_routes::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
-            act(certificates.proxy_due && !(moves && seen.secret(name).is_some()), Action::WriteWorkerProxy)
+            let leaves_default =
+                seen.secret(name).is_some_and(|it| it.annotation(worker_proxy::NAMESPACE).is_none())
+                    && kept_cas::replaces_pods(seen)
+                    && certificates.problem.is_none();
+            act(
+                (certificates.proxy_due || leaves_default) && !(moves && seen.secret(name).is_some()),
+                Action::WriteWorkerProxy,
+            )
         }
         Part::EtcdMembers => {
             Some(Effect::apply(etcd::members_during(wanted, record?, seen.quorum_recovery().as_ref())))

@@ -22,7 +22,7 @@ use crate::cluster::rules::adoption::owners;
 use crate::cluster::rules::etcd::membership::Membership;
 use crate::cluster::rules::permits::Permit;
 use crate::cluster::rules::recovery::phases::DataStep;
-use crate::cluster::rules::recovery::{moving, new_cas, new_volume};
+use crate::cluster::rules::recovery::{moving, new_cas, new_volume, request};
 use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
 
@@ -160,6 +160,10 @@ pub(super) fn accompany(
         .extend(others.map(|job| Effect::Act(Action::RemoveJob(job.name.clone(), job.uid.clone()))));
     let missing = recovery.job.clone().filter(|it| jobs.iter().all(|job| job.name != it.name));
     plan.independent.extend(missing.map(|job| Effect::Act(Action::StartJob(job))));
+    if record.copied_at.is_some() && !request::keeps_down(seen) && seen.ready() > 0 && !plan.disruptive {
+        plan.independent.push(Effect::Act(Action::SeparateCopy));
+        plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(2)));
+    }
     if record.has_old_tokens && record.phase == DataPhase::Serving && seen.ready() > 0 && !plan.disruptive {
         plan.independent.push(Effect::Act(Action::RevokeOldTokens));
         // The workload cluster may not answer.

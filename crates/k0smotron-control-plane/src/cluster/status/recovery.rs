@@ -10,6 +10,7 @@ use reconcile::Condition;
 
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::pod_problem;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::recovery::{moving, new_cas, request};
 use crate::cluster::situation::Situation;
@@ -17,16 +18,19 @@ use crate::cluster::situation::Situation;
 /// Adds to the other conditions, and returns `status.restore`.
 pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<RestoreStatus> {
     let Situation { seen, wanted, certificates, .. } = situation;
-    let mut confirmation = None;
-    let restoring = restoring(situation, &mut confirmation);
+    let mut offered = RestoreStatus::default();
+    let restoring = restoring(situation, &mut offered);
     let status = restoring.as_ref().map(|_| RestoreStatus {
         observed_generation: seen.generation,
-        // The last valid spec may name another Snapshot than the user means.
-        confirmation: confirmation.filter(|_| seen.followed.is_current()),
         awaited_deletions: situation.recovery.in_the_way.clone(),
+        // The last valid spec may name another Snapshot than the user means.
+        ..if seen.followed.is_current() { offered } else { RestoreStatus::default() }
     });
     let cause = restoring.as_ref().filter(|_| request::keeps_down(seen) && !hibernation::is_wanted(seen));
     for condition in conditions.iter_mut() {
+        if is_being_separated(seen) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
+            *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
+        }
         let is_lost =
             [reconciled::DATA_MISSING, etcd_healthy::QUORUM_LOST].iter().any(|it| condition.reason == *it);
         if let Some(cause) = cause.filter(|_| condition.reason == functional::HIBERNATED) {
@@ -35,7 +39,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
                 condition.message.clone_from(&cause.message);
             }
         } else if cause.is_some() && condition.reason == certificates_available::CREATING {
-            "the CAs come from the Snapshot".clone_into(&mut condition.message);
+            "the CAs come with the restore".clone_into(&mut condition.message);
         } else if let Some(newest) = seen.recovery.newest.as_ref().filter(|_| is_lost) {
             let how = match request::database(seen) {
                 Ok(_) => format!(
@@ -63,8 +67,14 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
     status
 }
 
-/// `offered` gets the confirmation that the message offers.
-fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<Condition> {
+const SEPARATING: &str = "removing the original's Nodes, tokens and personal access from the copy";
+
+fn is_being_separated(seen: &Observed) -> bool {
+    seen.ready() > 0 && seen.data_record().is_some_and(|it| it.copied_at.is_some())
+}
+
+/// `offered` gets the confirmations that the message offers.
+fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<Condition> {
     let Situation { seen, recovery, .. } = situation;
     let (phase, asked) = (seen.data_phase(), seen.spec.snapshot_to_restore());
     let restored = seen.data_record().and_then(|record| record.restored.as_deref());
@@ -84,7 +94,18 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         Some(Condition::new(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
     };
     let mut how = |snapshot| {
-        format!("set the annotation {REINITIALIZE}={}", offered.insert(request::confirmation(seen, snapshot)))
+        let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
+        let plain = request::confirmation(seen, snapshot);
+        if !(request::is_for_new_cluster(seen) && seen.recovery.has_twin) || request::is_copy(seen, snapshot)
+        {
+            return set(offered.confirmation.insert(plain));
+        }
+        format!(
+            "{} for a copy with new CAs and without the original's Nodes and tokens. To replace the original instead, \
+             with its CAs, workers and kubeconfigs, give the annotation the value {}",
+            set(offered.confirmation.insert(request::confirmation_of_copy(seen, snapshot))),
+            offered.confirmation_to_keep_identity.insert(plain)
+        )
     };
     if let (Some(snapshot), Err(why)) = (asked, request::database(seen)) {
         return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
@@ -95,6 +116,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
             .progress
             .clone()
             .or_else(|| Some((reasons::CHECKING, format!("Snapshot {} is about to be restored", target?)))),
+        (None, _) if is_being_separated(seen) => Some((reasons::STARTING, SEPARATING.to_owned())),
         (None, DataPhase::Starting) if !hibernation::is_wanted(seen) => {
             let problem = pod_problem(&seen.etcd_pods).or_else(|| pod_problem(&seen.pods));
             Some((
@@ -137,8 +159,8 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         )
     } else {
         let risk = if request::is_for_new_cluster(seen) {
-            "belongs to a cluster that still exists, and a restored copy would share that cluster's CAs and \
-             cloud resources"
+            "belongs to a cluster that still exists, and controllers in the restored cluster would act on the \
+             same cloud resources"
         } else {
             "would replace all data of this cluster"
         };
@@ -148,6 +170,9 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
 }
 
 fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
+    if request::is_copy(situation.seen, snapshot) {
+        return Some("this copy has its own CAs, and none of the original's workers; ".to_owned());
+    }
     let (then, now) =
         (situation.seen.stored(snapshot)?.endpoint.as_ref()?, situation.endpoint()?.host_and_port());
     (*then != now).then(|| format!("its workers and kubeconfigs use {then}, but the API is at {now}; "))

@@ -31,7 +31,7 @@ pub async fn k_36_a_second_apply_by_cluster_api_finds_no_difference(this: &Insta
             apply(&api, &desired, PatchParams::apply(MANAGER).force()).await?;
             let [current, wanted] = dry_runs(&api, &desired).await?;
             assert_eq!(current, wanted, "{kind} {name} in {version:?}");
-            if kind == "K0smotronControlPlaneTemplate" && name == "k0smotron-remote" {
+            if kind == "K0smotronControlPlaneTemplate" && name == "k0smotron-remote-2" {
                 k_27_kubectl_scale_is_no_difference(&api, desired).await?;
             }
         }
@@ -55,7 +55,7 @@ async fn k_27_kubectl_scale_is_no_difference(api: &Api<DynamicObject>, mut desir
 fn templates(version: Version) -> Result<Vec<Value>> {
     let mut all = testbed::yaml::read(manifests::file(version).as_ref())?;
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../templates");
-    for file in ["clusterclass-k0s-remote.yaml", "clusterclass-k0smotron-remote.yaml"] {
+    for file in ["clusterclass-k0s-remote-2.yaml", "clusterclass-k0smotron-remote-2.yaml"] {
         for template in testbed::yaml::read(&folder.join(file))? {
             let Some(kind) = template["kind"].as_str().and_then(Kind::named) else { continue };
             let mut text = String::new();

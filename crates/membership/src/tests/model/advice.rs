@@ -69,6 +69,13 @@ fn follow(world: &mut World, cause: &Cause) {
         Cause::Deleting(name) if world.deleting || !world.initialized || rolls_out => {
             world.node(name).into_iter().for_each(|node| node.host = Host::Stopped);
         }
+        Cause::LastController(name) => {
+            world
+                .node(name)
+                .and_then(|node| node.machine.as_mut())
+                .into_iter()
+                .for_each(|it| it.skip_leave = false);
+        }
         Cause::ForeignPlan => world.plan = None,
         Cause::UpdateFailed(_) => world.spec.url += world.spec.url % 2,
         _ => {}

@@ -147,6 +147,7 @@ impl Manager {
             Step::Settled
             | Step::Wait(_)
             | Step::Restart(..)
+            | Step::RestartByLogin(_)
             | Step::SignalLeave(_)
             | Step::DeleteControlNode(_)
             | Step::DeleteLease(_) => {

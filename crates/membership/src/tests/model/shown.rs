@@ -47,6 +47,7 @@ impl World {
             storage: Storage::Etcd,
             deleting: self.deleting,
             workers: 0,
+            restarts_by_login: Vec::new(),
             initialized: self.initialized,
             init_lock: self.init_lock.clone(),
             creating: creating
@@ -128,6 +129,8 @@ impl World {
             replaces: machine.replaces,
             delete_first: false,
             skip_leave: machine.skip_leave,
+            discard: false,
+            restarting: false,
             is_endpoint: false,
             paused: false,
             failure_domain: None,

@@ -141,6 +141,7 @@ if [ "$ROLE" = controller ] || [ "$ROLE" = worker ]; then
   fi
   choose "k0s$ROLE"
   stop_k0s
+  note_kubelet
   spare_other_databases
   if [ -n "$k0s" ] && { [ -e "$unit" ] || [ -e "$script" ] || holds "$DATA_DIR" || holds "$KUBELET_DIR"; }; then
     remove_from_disks
@@ -149,6 +150,7 @@ if [ "$ROLE" = controller ] || [ "$ROLE" = worker ]; then
   fi
   remove_service
   prove
+  remove_remains
   rmdir "$DATA_DIR" 2>/dev/null
   mount_database_disks
   spare_other_databases

@@ -15,8 +15,8 @@ fi
 echo "$OWNER none $$ $(born $$)" > "$L.$$" && mv -f "$L.$$" "$L" || { leave; fail "cannot write $L"; }
 leave
 # A host of another implementation has no mark. It gets one before anything is undone, because a host without a mark and
-# without k0s counts as clean.
-adopt
+# without k0s counts as clean. UNMARKED: nothing is undone.
+[ -n "${UNMARKED:-}" ] || adopt
 # Gives the lock back to whoever held it for us, if that still lives.
 let_go() {
   enter || return

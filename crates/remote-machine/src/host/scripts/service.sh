@@ -20,7 +20,7 @@ for s in k0scontroller k0sworker; do
   unit="/etc/systemd/system/$s.service" state=stopped
   if [ -d /run/systemd/system ] && [ -e "$unit" ]; then
     # Older entries are those of a former cluster, or of a failure that is over.
-    since=$(stat -c %Y "$unit") recent=$(($(date +%s) - 300))
+    since=${SINCE:-$(stat -c %Y "$unit")} recent=$(($(date +%s) - 300))
     case $(systemctl is-active "$s") in
       active) state=running; [ "$since" -gt "$recent" ] || since=$recent ;;
       activating | deactivating) state=restarting ;;

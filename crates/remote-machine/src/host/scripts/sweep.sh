@@ -54,7 +54,7 @@ made=$(runs | while IFS= read -r o; do cat "$o/made" 2>/dev/null; done)
 runs | while IFS= read -r o; do rm -rf "$o"; done
 # With that mark and without the facts of a former k0s, a deletion would reset directories that the machine never used.
 [ ! -e "$H/resetting" ] || rm -f "$H/owner"
-rm -rf "$H/kept" "$H/disks" "$H/facts" "$H/clean-up.sh" "$H/adopted" "$H/resetting"
+rm -rf "$H/kept" "$H/disks" "$H/facts" "$H/clean-up.sh" "$H/adopted" "$H/resetting" "$H/remains" "$H"/restart.*
 rm -f "$H/owner"
 # Deepest first: later entries may be inside earlier ones. What others use is not empty and stays.
 printf '%s\n' "$made" | sort -r | while IFS= read -r d; do [ -z "$d" ] || rmdir "$d" 2>/dev/null; done

@@ -6,7 +6,7 @@
 //! 3. `Stopped`: with nothing to restore, forget the final Snapshot before any pod starts (H-93). Otherwise wait until
 //!    all pods are gone, and all PVCs that may be the last copy of something (H-91).
 //! 4. `Replacing`: delete the other PVCs, and fill a new one.
-//! 5. `Starting`: wait for an API server.
+//! 5. `Starting`: wait for an API server, and until a copy is separated from its original (H-170).
 
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::restoring as reasons;
@@ -134,7 +134,9 @@ impl Rules<'_> {
         let Self { seen, record, target, .. } = self;
         // A volume that is lost before the first start needs another restore.
         let is_lost = || !copies::are_here(seen) || seen.pods.iter().any(script::found_no_data);
-        if record.phase == DataPhase::Starting && (seen.ready() > 0 || is_lost()) {
+        if record.phase == DataPhase::Starting
+            && ((seen.ready() > 0 && record.copied_at.is_none()) || is_lost())
+        {
             return Recovery::record(record.serving());
         }
         // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.

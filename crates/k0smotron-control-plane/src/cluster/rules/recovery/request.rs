@@ -36,11 +36,28 @@ pub fn confirmation(seen: &Observed, snapshot: &str) -> String {
     api::restore::confirmation(&seen.origin.uid, snapshot, restores)
 }
 
+/// The value that confirms it as a copy beside its original. The other one keeps the original's identity.
+pub fn confirmation_of_copy(seen: &Observed, snapshot: &str) -> String {
+    confirmation(seen, &format!("a copy of {snapshot}"))
+}
+
+fn is_confirmed_as_copy(seen: &Observed, snapshot: &str) -> bool {
+    seen.origin.annotations.get(REINITIALIZE) == Some(&confirmation_of_copy(seen, snapshot))
+}
+
+/// Whether the cluster gets the data of this Snapshot, but not its CAs (H-170).
+pub fn is_copy(seen: &Observed, snapshot: &str) -> bool {
+    let original = seen.data_record().and_then(|it| it.copy_of.as_ref());
+    is_confirmed_as_copy(seen, snapshot)
+        || seen.stored(snapshot).is_some_and(|it| Some(&it.data_id) == original)
+}
+
 /// The Snapshot in the spec, if it has its confirmation or needs none.
 pub fn confirmed(seen: &Observed) -> Option<&str> {
     seen.spec.snapshot_to_restore().filter(|snapshot| {
         (is_for_new_cluster(seen) && !seen.recovery.has_twin)
             || seen.origin.annotations.get(REINITIALIZE) == Some(&confirmation(seen, snapshot))
+            || is_confirmed_as_copy(seen, snapshot)
     })
 }
 
@@ -92,7 +109,7 @@ pub fn versions(seen: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) 
     )
 }
 
-/// The CAs that must come from the Snapshot.
+/// The CAs that must come from the Snapshot, or be generated for a copy.
 pub fn missing_keys(seen: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
     wanted
         .storage
@@ -103,7 +120,7 @@ pub fn missing_keys(seen: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType
 }
 
 /// Checks all that needs no Job. The error names cause and remedy.
-pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored) -> Result<(), String> {
+pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool) -> Result<(), String> {
     let (version, etcd_image) = versions(seen, wanted);
     if let Some(why) = stored.misfit(database(seen)?, &version, minor(&etcd_image)) {
         return Err(why);
@@ -130,6 +147,20 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored) -> Result<(), 
     for ca in wanted.storage.cas() {
         let (name, theirs) = (wanted.certificate_secret(ca), keys.get(ca.as_str()));
         match seen.secret(&name) {
+            Some(ours) if is_copy && theirs.is_some() && ours.fact.certificate.as_ref() == theirs => {
+                let action = if certificates::is_named(wanted, ca) {
+                    "remove it from spec.certificateRefs, or name a Secret with new keys there"
+                } else {
+                    "delete it, or give the copy another name"
+                };
+                return Err(format!(
+                    "Secret {name} has a key of the original, which a copy must not share; {action}"
+                ));
+            }
+            None if is_copy && certificates::is_named(wanted, ca) => {
+                return Err(format!("Secret {name} does not exist; create it with new keys"));
+            }
+            _ if is_copy => {}
             Some(ours) if theirs.is_some() && ours.fact.certificate.as_ref() != theirs => {
                 return Err(workload::keys::other_keys(&name));
             }

@@ -35,7 +35,7 @@ impl Rules<'_> {
                 format!("Snapshot {snapshot} {why}"),
             ));
         };
-        if let Err(why) = request::fit(seen, wanted, stored) {
+        if let Err(why) = request::fit(seen, wanted, stored, request::is_copy(seen, snapshot)) {
             return Some(self.failure(snapshot, &why));
         }
         if record.phase != DataPhase::Starting && record.snapshot.as_deref() == Some(snapshot) {
@@ -68,7 +68,9 @@ impl Rules<'_> {
         if let Some(stored) = self.seen.stored(snapshot) {
             record.prefix = stored.etcd_prefix.clone().unwrap_or(record.prefix);
             // A copy keeps an id of its own, or its retention would delete the Snapshots of the original.
-            if !self.seen.recovery.has_twin {
+            if request::is_copy(self.seen, snapshot) {
+                record.copy_of = Some(stored.data_id.clone());
+            } else if !self.seen.recovery.has_twin {
                 record.id.clone_from(&stored.data_id);
             }
         }
@@ -119,6 +121,7 @@ impl Rules<'_> {
             if record.final_snapshot != record.snapshot || seen.spec.snapshot_to_restore() == target {
                 (next.restores, next.restored) = (record.restores.saturating_add(1), record.snapshot.clone());
                 (next.has_old_tokens, next.moved_with) = (true, None);
+                next.copied_at = request::is_copy(seen, snapshot).then_some(seen.now).or(record.copied_at);
             } else {
                 next.moved_with.clone_from(&record.snapshot);
             }

@@ -93,8 +93,8 @@ pub fn lacking_an_owner(seen: &Observed) -> Option<&Seen<SecretFact>> {
     copy(seen).filter(|copy| !seen.deleting && owners(seen).any(|claim| !owns(claim, copy)))
 }
 
-/// Whether pods are being replaced. The CAs of a former release are copied then, so that a manager upgrade writes nothing.
-fn replaces_pods(seen: &Observed) -> bool {
+/// Whether pods are being replaced. What a former release lacks is added then, so that a manager upgrade writes nothing.
+pub(in crate::cluster) fn replaces_pods(seen: &Observed) -> bool {
     let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
     seen.origin.served().is_some()
         && last.is_some_and(|it| it.reason == up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE.name)

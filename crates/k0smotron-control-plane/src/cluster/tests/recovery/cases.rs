@@ -197,13 +197,44 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
             world.restore("old");
         }
         world.rounds(16);
-        world.says("Restoring", "Restored", "use api.example.com:443, but");
+        world.says(
+            "Restoring",
+            "Restored",
+            if has_twin { "its own CAs" } else { "use api.example.com:443, but" },
+        );
         assert_eq!(world.seen.data_record().unwrap().id, id);
         assert!(world.seen.pods[0].fact.image.ends_with("v1.34.1-k0s.0"));
         world.seen.config_maps.retain(|map| map.fact.data.is_none());
         let config =
             applied(&world.seen, ("ConfigMap", "kmc-two-config")).to_string().replace(['\\', '"'], "");
         assert!(config.contains("etcdPrefix: one"), "{config}");
+    }
+}
+
+#[test]
+fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
+    for keeps_identity in [false, true] {
+        let mut world = World::anew("replicas: 1");
+        world.seen.recovery.has_twin = true;
+        world.rounds(4);
+        let offered = plan(&world.observed()).status.unwrap().restore.unwrap();
+        world.restore("old");
+        if keeps_identity {
+            let value = offered.confirmation_to_keep_identity.unwrap();
+            world.seen.origin.annotations.insert(api::backup::REINITIALIZE.to_owned(), value);
+        }
+        let mut was_separated = false;
+        for _ in 0..16 {
+            let next = plan(&world.observed());
+            if next.independent.contains(&reconcile::Effect::Act(crate::cluster::act::Action::SeparateCopy)) {
+                was_separated = true;
+                assert!(next.conditions.iter().all(|it| it.reason != "Restored"), "it serves too early");
+            }
+            world.rounds(1);
+        }
+        world.says("Restoring", "Restored", "");
+        let ca = world.seen.secret("two-ca").unwrap().fact.certificate.clone().unwrap();
+        assert_eq!((ca == "digest of one-ca", was_separated), (keeps_identity, !keeps_identity), "{ca}");
     }
 }
 

@@ -16,7 +16,7 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
 use crate::cluster::plan::plan;
-use crate::cluster::rules::recovery::new_cas;
+use crate::cluster::rules::recovery::{new_cas, request};
 use crate::cluster::rules::spec::validation;
 
 impl World {
@@ -127,11 +127,17 @@ impl World {
                 self.jobs.insert(job.name.clone(), job.clone());
             }
             Effect::Act(Action::RemoveJob(name, _)) => seen.recovery.jobs.retain(|job| job.name != *name),
-            Effect::Act(Action::RestoreKeys(_)) => {
+            Effect::Act(Action::RestoreKeys(snapshot)) => {
+                let is_copy = request::is_copy(seen, snapshot);
                 *seen = with_keys(seen.clone());
-                for digest in seen.secrets.iter_mut().filter_map(|it| it.fact.certificate.as_mut()) {
+                for digest in
+                    seen.secrets.iter_mut().filter_map(|it| it.fact.certificate.as_mut()).filter(|_| !is_copy)
+                {
                     *digest = digest.replace(&seen.origin.name, "one");
                 }
+            }
+            Effect::Act(Action::SeparateCopy) => {
+                seen.config_maps.iter_mut().find_map(|it| it.fact.data.as_mut()).unwrap().copied_at = None;
             }
             Effect::Act(Action::MakeKeys { cas, .. }) => self.require(cas.is_empty(), "a CA is generated"),
             // It is killed after the first.
