@@ -115,9 +115,7 @@ spec:
         # Only with the empty value does the provider take a deleted controller out of the load balancer early.
         cluster.x-k8s.io/control-plane: ""
     spec:
-      # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
       deletion:
-        nodeDrainTimeoutSeconds: 600
         nodeVolumeDetachTimeoutSeconds: 300
       infrastructureRef:
         apiGroup: infrastructure.cluster.x-k8s.io

@@ -108,9 +108,7 @@ spec:
     lostNodeTimeoutSeconds: 600
   machineTemplate:
     spec:
-      # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
       deletion:
-        nodeDrainTimeoutSeconds: 600
         nodeVolumeDetachTimeoutSeconds: 300
       infrastructureRef:
         apiGroup: infrastructure.cluster.x-k8s.io
@@ -163,9 +161,7 @@ spec:
     spec:
       clusterName: "${CLUSTER_NAME}"
       version: "${KUBERNETES_VERSION}+k0s"
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       bootstrap:
         configRef:

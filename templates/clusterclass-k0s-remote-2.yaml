@@ -27,9 +27,7 @@ spec:
         apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
         kind: RemoteMachineTemplate
         name: k0s-remote-2-controller
-    # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
     deletion:
-      nodeDrainTimeoutSeconds: 600
       nodeVolumeDetachTimeoutSeconds: 300
   workers:
     machineDeployments:
@@ -51,9 +49,7 @@ spec:
           rollingUpdate:
             maxSurge: 0
             maxUnavailable: 1
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       # It marks a dead worker, so that a rollout takes that one first instead of stopping another.
       healthCheck:

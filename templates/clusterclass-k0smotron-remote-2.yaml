@@ -42,9 +42,7 @@ spec:
           rollingUpdate:
             maxSurge: 0
             maxUnavailable: 1
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       # It marks a dead worker, so that a rollout takes that one first instead of stopping another.
       healthCheck:

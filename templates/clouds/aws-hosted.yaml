@@ -132,9 +132,7 @@ spec:
           apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
           kind: AWSMachineTemplate
           name: k0smotron-aws-worker
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       healthCheck:
         checks:

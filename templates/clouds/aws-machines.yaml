@@ -122,10 +122,9 @@ spec:
   version: "${KUBERNETES_VERSION}+k0s"
   # A new version gets new Machines. Each joins before an old one leaves.
   updateStrategy: Recreate
-  # The certificates of k0s last a year, so a controller is replaced after nine months.
+  # The first controller gets the keys of the CAs in its user data, so it is replaced once the cluster is up.
   rollout:
-    before:
-      certificatesExpiryDays: 90
+    replaceFirstMachine: true
   k0sConfigSpec:
     downloadURL: ${K0S_DOWNLOAD_URL:=""}
     k0sInstallDir: "${K0S_INSTALL_DIR:=/usr/local/bin}"
@@ -144,9 +143,7 @@ spec:
     lostNodeTimeoutSeconds: ${LOST_NODE_TIMEOUT_SECONDS:=600}
   machineTemplate:
     spec:
-      # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
       deletion:
-        nodeDrainTimeoutSeconds: 600
         nodeVolumeDetachTimeoutSeconds: 300
       infrastructureRef:
         apiGroup: infrastructure.cluster.x-k8s.io
@@ -170,8 +167,7 @@ spec:
         size: ${AWS_ROOT_VOLUME_GIB:=40}
         type: gp3
         encrypted: true
-      # Ordinary images cannot fetch their user data from Secrets Manager. That of the first controller contains the
-      # keys of the cluster's CAs, so restrict who may call ec2:DescribeInstanceAttribute.
+      # Ordinary images cannot fetch their user data from Secrets Manager.
       cloudInit:
         insecureSkipSecretsManager: true
       # EC2 accepts 16 KiB.
@@ -199,9 +195,7 @@ spec:
     spec:
       clusterName: "${CLUSTER_NAME}"
       version: "${KUBERNETES_VERSION}+k0s"
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       bootstrap:
         configRef:

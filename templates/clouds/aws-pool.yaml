@@ -28,9 +28,7 @@ spec:
       clusterName: "${CLUSTER_NAME}"
       # +k0s means build 0 of k0s. Write +k0s.1 for the next build.
       version: "${KUBERNETES_VERSION}+k0s"
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       bootstrap:
         configRef:

@@ -139,9 +139,7 @@ spec:
     spec:
       clusterName: "${CLUSTER_NAME}"
       version: "${KUBERNETES_VERSION}+k0s"
-      # A drain may never end if the host is lost. This limit also overrides PodDisruptionBudgets.
       deletion:
-        nodeDrainTimeoutSeconds: 1800
         nodeVolumeDetachTimeoutSeconds: 300
       bootstrap:
         configRef:
