@@ -31,6 +31,7 @@ pub async fn is_shared_by_clusters(run: &TestRun) -> Result<()> {
     let with_a_worker = async {
         terminated_tls_is_named_until_it_is_repaired(run, &fleet, &demo).await?;
         a_worker_joins_and_its_pods_reach_the_api(run, &demo).await?;
+        an_editor_of_default_neither_reads_the_key_nor_removes_the_proxy(run, &demo).await?;
         a_host_name_of_another_cluster_is_refused(run).await?;
         the_cluster_moves_to_a_gateway_without_a_restart(run, &demo).await
     };
@@ -94,12 +95,7 @@ async fn a_worker_joins_and_its_pods_reach_the_api(run: &TestRun, demo: &Demo) -
     let path = demo.ready(&run.bed.cluster, &run.progress).await?;
     template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, demo).await?;
     template::the_pods_of_k0s_are_ready_and_names_resolve(run, demo).await?;
-    let container = json!({"name": "curl", "image": images::CURL, "command": ["sleep", "3600"]});
-    let pod = json!({
-        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "curl", "namespace": "default"},
-        "spec": {"containers": [container], "terminationGracePeriodSeconds": 1},
-    });
-    apply(&client, &[pod]).await?;
+    start_pod(run).await?;
     a_pod_reaches_the_api(run, demo).await?;
     let endpoint =
         ["get", "configmap", "-n", "kube-system", "control-plane-endpoint", "-o", "jsonpath={.data}"];
@@ -107,6 +103,33 @@ async fn a_worker_joins_and_its_pods_reach_the_api(run: &TestRun, demo: &Demo) -
     let expected = json!({"apiServerHost": format!("team-api{DOMAIN}"), "apiServerPort": PORT.to_string()});
     ensure!(endpoint == expected, "ConfigMap control-plane-endpoint has {endpoint}");
     Ok(())
+}
+
+async fn start_pod(run: &TestRun) -> Result<()> {
+    let client = workload_client(run, TEAM).await?;
+    let container = json!({"name": "curl", "image": images::CURL, "command": ["sleep", "3600"]});
+    let pod = json!({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "curl", "namespace": "default"},
+        "spec": {"containers": [container], "terminationGracePeriodSeconds": 1},
+    });
+    apply(&client, &[pod]).await
+}
+
+async fn an_editor_of_default_neither_reads_the_key_nor_removes_the_proxy(
+    run: &TestRun,
+    demo: &Demo,
+) -> Result<()> {
+    let path = demo.kubeconfig(&run.bed.cluster)?;
+    kubectl(&path, &["create", "rolebinding", "editor", "--clusterrole=edit", "--user=editor"]).await?;
+    let secrets = kubectl(&path, &["get", "secrets", "-o=name", "--as=editor"]).await?;
+    ensure!(secrets.is_empty(), "it reads {secrets}");
+    for user in [&["--as=editor"][..], &[]] {
+        let refused = kubectl(&path, &[&["delete", "all", "--all", "--timeout=1m"], user].concat()).await;
+        run.log(&format!("kubectl delete all --all: {refused:#?}"));
+    }
+    start_pod(run).await?;
+    tokio::time::sleep(std::time::Duration::from_mins(1)).await;
+    a_pod_reaches_the_api(run, demo).await
 }
 
 /// With the CA and the token that every pod gets.
@@ -153,7 +176,9 @@ async fn the_cluster_moves_to_a_gateway_without_a_restart(run: &TestRun, demo: &
     // A renewed certificate takes the same way.
     let memory = "jsonpath={.items[*].spec.containers[0].resources.requests.memory}";
     eventually("the proxy on the worker is replaced", || async {
-        Ok(kubectl(&path, &["get", "pods", "-l", "app=k0smotron-haproxy", "-o", memory]).await? == "40Mi")
+        Ok(kubectl(&path, &["get", "pods", "-n", "kube-system", "-l", "app=k0smotron-haproxy", "-o", memory])
+            .await?
+            == "40Mi")
     })
     .await?;
     a_pod_reaches_the_api(run, demo).await?;
@@ -225,7 +250,7 @@ async fn the_proxy_is_removed_with_the_gateway(run: &TestRun) -> Result<()> {
     let agents = ["get", "daemonset", "-n", "kube-system", "konnectivity-agent", "-o", "jsonpath={..args}"];
     answer("the workload cluster has its usual way to the API", || async {
         let left =
-            bare(run, &["get", "daemonsets,secrets,validatingadmissionpolicies", "-o", "name"]).await?;
+            bare(run, &["get", "daemonsets,secrets,validatingadmissionpolicies", "-A", "-o", "name"]).await?;
         ensure!(!left.contains("k0smotron"), "these are left: {left}");
         let addresses = bare(run, &addresses).await?;
         ensure!(addresses == NODE_IP, "the Service kubernetes leads to {addresses:?}");

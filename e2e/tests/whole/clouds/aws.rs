@@ -4,13 +4,14 @@ use anyhow::{Context, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use e2e::demo::condition;
 use e2e::k0s::K0s;
+use k8s_openapi::api::authentication::v1::{TokenReview, TokenReviewSpec};
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 
 use super::state::{CONTROLLERS, within};
 use super::{InCloud, NAME};
 use crate::recovery::way_station::WayStation;
-use crate::support::{CONTROLLER_CONFIG, Kind, name};
+use crate::support::{CONTROLLER_CONFIG, Kind, SECRET, name};
 use crate::warnings::ANY;
 
 const POOL: Kind = ("cluster.x-k8s.io", "v1beta2", "MachinePool", "machinepools");
@@ -102,6 +103,62 @@ impl InCloud<'_> {
             )
             .await?;
         self.until_the_pool_runs(&next).await.map(drop)
+    }
+
+    /// The half hours between the rotations are skipped, but not the one in which the first token stays valid.
+    pub(super) async fn a_pool_grows_after_its_token_has_rotated_twice(&self) -> Result<()> {
+        const ID: &str = "k0smotron.io/join-token-id";
+        self.set("WORKER_MACHINE_COUNT", "1");
+        self.follow_guide("Add a machine pool").await?;
+        let (instance, pool) = (self.until_the_pool_runs(&self.run.bed.k0s).await?, format!("{NAME}-pool"));
+        let data =
+            self.run.get(POOL, &pool).await?["spec"]["template"]["spec"]["bootstrap"]["dataSecretName"]
+                .take();
+        let data = data.as_str().context("the pool has no data")?;
+        let id =
+            |secret: &Value| secret["metadata"]["annotations"][ID].as_str().unwrap_or_default().to_owned();
+        let first = id(&self.run.get(SECRET, data).await?);
+        let secret = [
+            "get",
+            "secret",
+            &format!("bootstrap-token-{first}"),
+            "-n=kube-system",
+            "-o=jsonpath={.data.token-secret}",
+        ];
+        let token =
+            format!("{first}.{}", String::from_utf8(BASE64_STANDARD.decode(self.ask(&secret).await?)?)?);
+        for _ in 0..2 {
+            let before = id(&self.run.get(SECRET, data).await?);
+            let soon = reconcile::clock::now() + jiff::SignedDuration::from_mins(29);
+            self.run.annotate(SECRET, data, "k0smotron.io/join-token-expires", &format!("{soon:.0}")).await?;
+            self.run.until(SECRET, data, "it has another token", |it| id(it) != before).await?;
+        }
+        let client = crate::support::workload_client(self.run, NAME).await?;
+        let is_accepted = async || {
+            let review = TokenReview {
+                spec: TokenReviewSpec { token: Some(token.clone()), audiences: None },
+                ..TokenReview::default()
+            };
+            let answer =
+                kube::Api::all(client.clone()).create(&kube::api::PostParams::default(), &review).await?;
+            anyhow::Ok(answer.status.is_some_and(|it| it.authenticated == Some(true)))
+        };
+        ensure!(is_accepted().await?, "the first token ends before the provider has read the next one");
+        within(32, "the first token is refused", async || {
+            ensure!(!is_accepted().await?, "it is accepted");
+            Ok(())
+        })
+        .await?;
+        self.run.patch(POOL, &pool, json!({"spec": {"replicas": 2}})).await?;
+        within(10, "the pool has two Nodes", async || {
+            let ready = self.items("nodes").await?.iter().filter(|it| condition(it, "Ready")).count();
+            ensure!(ready == 3, "{ready} Nodes are Ready");
+            Ok(())
+        })
+        .await?;
+        ensure!(self.hosts.instances().iter().any(|it| it.id == instance), "the first instance was replaced");
+        self.log("the pool has grown with its third token, and keeps its first instance");
+        Ok(())
     }
 
     /// Returns the ID of its only instance.

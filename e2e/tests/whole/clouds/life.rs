@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::state::{CONTROLLERS, within};
 use super::{Cloud, InCloud, NAME};
-use crate::support::{name, workload_client};
+use crate::support::{kubectl, name, workload_client};
 
 /// Between two acknowledged writes, while a controller leaves.
 const LONGEST_GAP: f64 = 10.0;
@@ -98,6 +98,24 @@ impl InCloud<'_> {
         self.until_it_works(&self.run.bed.k0s, 3, 1).await?;
         self.ensure_no_interruption("a controller's deletion")?;
         self.ensure_spread().await
+    }
+
+    /// I-48: its provider would take it out of the load balancer, or destroy it.
+    pub(super) async fn the_only_controller_cannot_be_deleted(&self) -> Result<()> {
+        let only = self.machines(CONTROLLERS).await?.pop().context("no controller")?;
+        for kind in ["machine", only["spec"]["infrastructureRef"]["kind"].as_str().context("no kind")?] {
+            within(1, "the deletion is refused", async || {
+                let answer =
+                    kubectl(&self.run.kubeconfig(), &["delete", kind, name(&only), "--dry-run=server"]).await;
+                ensure!(
+                    format!("{answer:?}").contains("k0smotron-last-controller"),
+                    "the answer is {answer:?}"
+                );
+                Ok(())
+            })
+            .await?;
+        }
+        Ok(())
     }
 
     /// A virtual address has no such promise: it moves only when its holder stops.

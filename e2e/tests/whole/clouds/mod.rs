@@ -29,10 +29,12 @@ use provider::Cloud;
 use simulator::{Simulator, State};
 
 /// Each scenario with its steps, which `K0SMOTRON_ONLY` replaces. Its name begins with that of its provider.
-const SCENARIOS: [(&str, &str); 8] = [
+const SCENARIOS: [(&str, &str); 10] = [
     ("vsphere-hosted", "create-previous,scale,upgrade,terminate-worker,delete"),
     ("vsphere-machines", "create-previous,scale,upgrade,terminate-controller,terminate-worker,delete"),
     ("vsphere-zones", "create-with-typo,zone,replace,rollout-with-typo,delete"),
+    ("vsphere-defaults", "create,only-controller,delete,create-three,delete"),
+    ("aws-defaults", "create,only-controller,tokens,delete,create-three,delete"),
     ("aws-hosted", "create-previous,scale,upgrade,terminate-worker,delete"),
     ("aws-machines", "create-previous,scale,upgrade,terminate-controller,terminate-worker,delete"),
     ("aws-zones", "create-with-typo,zone,replace,rollout-with-typo,delete"),
@@ -141,6 +143,10 @@ impl InCloud<'_> {
     async fn step(&self, step: &str) -> Result<()> {
         match step {
             "create-previous" => self.create(&self.previous, 1, 1).await,
+            "create" => self.create(&self.run.bed.k0s, 1, 0).await,
+            "create-three" => self.create(&self.run.bed.k0s, 3, 0).await,
+            "only-controller" => self.the_only_controller_cannot_be_deleted().await,
+            "tokens" => self.a_pool_grows_after_its_token_has_rotated_twice().await,
             "create-with-typo" => self.a_cluster_with_a_mistyped_image_comes_up_when_it_is_corrected().await,
             "create-alone" => self.create(&self.previous, 1, 0).await,
             "scale" => self.scale().await,

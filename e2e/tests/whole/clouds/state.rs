@@ -119,7 +119,21 @@ impl InCloud<'_> {
             let members = self.items("etcdmembers").await?;
             let members: BTreeSet<_> = members.iter().map(name).collect();
             ensure!(members == own.iter().map(name).collect(), "the etcd members are {members:?}");
+            self.no_user_data_opens_the_cluster().await?;
         }
+        Ok(())
+    }
+
+    /// I-49: the first controller has been replaced, and the tokens of the others are gone.
+    async fn no_user_data_opens_the_cluster(&self) -> Result<()> {
+        for instance in self.state().await?.instances {
+            let keys =
+                ["PRIVATE KEY", "pki/ca.key", "pki/sa.key", "pki/etcd/ca.key", "pki/front-proxy-ca.key"];
+            let found = keys.iter().find(|it| instance.user_data.contains(**it));
+            ensure!(found.is_none(), "the user data of {} has {found:?}", instance.name);
+        }
+        let tokens = self.ask(&["get", "secrets", "-n=kube-system", "-o=jsonpath={.items[*].data}"]).await?;
+        ensure!(!tokens.contains("usage-controller-join"), "a controller's token is valid");
         Ok(())
     }
 

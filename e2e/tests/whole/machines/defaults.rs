@@ -1,10 +1,16 @@
-//! The smallest control plane: one controller on sqlite, without arguments. It comes from the shipped ClusterClass.
+//! Clusters on machines that set nothing. CI has the smallest one: a controller on sqlite, from the shipped ClusterClass.
 
-use anyhow::{Result, ensure};
+mod flags;
+mod view;
+mod workers;
+
+use anyhow::{Context, Result, ensure};
 use e2e::topology::{ON_MACHINES, set_variable, variable};
+use futures::future::join_all;
 use serde_json::json;
 
 use super::{NAME, OnMachines};
+use crate::operations::{all_passed, selected};
 use crate::support::{CAPI_CLUSTER, TestRun};
 
 pub async fn defaults_that_are_written_out_replace_nothing(run: &TestRun) -> Result<OnMachines<'_>> {
@@ -23,8 +29,29 @@ pub async fn defaults_that_are_written_out_replace_nothing(run: &TestRun) -> Res
         this.until_controllers(1).await?;
         ensure!(this.created_machines()? == 1, "a Machine was created");
         this.log("defaults that are written out have replaced nothing");
-        Ok(())
+        this.a_flag_comes_and_goes(1).await
     };
     this.explain_failure(Box::pin(steps)).await?;
     Ok(this)
+}
+
+/// The parts that need real k0s. They run at the same time, each in its own namespace.
+pub async fn safeguards_act_without_a_setting(shared: &TestRun) -> Result<()> {
+    ensure!(shared.bed.k0s.genuine(), "this scenario needs real k0s");
+    let each = selected(&["one", "three", "workers", "view"])?.into_iter().map(async |part| {
+        let run = &shared.within(&format!("defaults-machines-{part}"), shared.bed.k0s.clone())?;
+        let result = match part {
+            "one" => Box::pin(flags::controllers_are_restarted(run, 1, "Recreate")).await,
+            "three" => Box::pin(flags::controllers_are_restarted(run, 3, "InPlace")).await,
+            "workers" => Box::pin(workers::are_neither_forced_nor_wiped_for_nothing(run)).await,
+            _ => Box::pin(view::finds_no_secret(run)).await,
+        };
+        shared.log(&format!(
+            "{}: {:#}",
+            run.namespace,
+            result.as_ref().map_or_else(|error| format!("{error:#}"), |()| "passed".into())
+        ));
+        result.with_context(|| run.namespace.clone())
+    });
+    all_passed(join_all(each).await)
 }

@@ -102,7 +102,8 @@ impl OnMachines<'_> {
 pub async fn ensure_clean(host: &Machine) -> Result<()> {
     // The data folder itself is a mount point of the test bed.
     let look = "ls -A /var/lib/k0s; ls -d /etc/k0s.* /etc/from-secret /etc/systemd/system/k0s*; \
-        grep -hE '^(k0s|etcd|kube|konnectivity)' /proc/[0-9]*/comm; ctr -n k8s.io tasks ls -q";
+        grep -hE '^(k0s|etcd|kube|konnectivity)' /proc/[0-9]*/comm; ctr -n k8s.io tasks ls -q; \
+        ls -A /var/log/pods; { iptables-save; ip6tables-save; nft list ruleset; } | grep -E 'KUBE-|cali-|kube-proxy'";
     let left = host.try_exec(look).await?.stdout;
     ensure!(left.trim().is_empty(), "left on {}:\n{left}", host.address());
     Ok(())

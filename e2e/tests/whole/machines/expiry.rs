@@ -3,34 +3,34 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use reconcile::clock::now;
 use serde_json::{Value, json};
 
 use super::certificates::{EXPIRY, annotated, expiries, set_lifetime};
 use super::{NAME, OnMachines, no_kubelets};
 use crate::support::manual::shell;
-use crate::support::{CONTROL_PLANE, MACHINE, TestRun, name};
+use crate::support::{CONTROL_PLANE, TestRun};
 
 const RENEWED: &str = "CertificatesRenewed";
-/// k0s backdates by five minutes, so these certificates end nine minutes after a start.
+/// k0s backdates by five minutes, so these certificates end nine minutes after a start. The manager renews none that
+/// are so brief.
 const BRIEF_LIFETIME: &str = "14m";
 
 pub async fn the_remedies_renew_certificates_and_keep_the_data(run: &TestRun) -> Result<()> {
     ensure!(run.bed.k0s.genuine(), "expiry needs real k0s; set K0S_BINARY");
-    let pool = OnMachines::pool(run, 2, e2e::pool::JOIN_PORT).await?;
+    let pool = OnMachines::pool(run, 1, e2e::pool::JOIN_PORT).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         spec["replicas"] = json!(1);
         no_kubelets(spec);
+        set_lifetime(spec, BRIEF_LIFETIME);
     })?;
     let remedies = async {
         // The times in certificates are whole minutes, so an earlier restart would not show in them.
         tokio::time::sleep(Duration::from_mins(1)).await;
-        this.pretend_old_certificates().await?;
-        this.restarts_as_told("k0s is pre-installed").await?;
-        this.is_replaced_as_told().await?;
+        this.restarts_as_told("below 20m").await?;
         this.lets_the_certificates_expire().await?;
-        this.restarts_as_told("spec.updateStrategy is not InPlace").await
+        this.restarts_as_told("below 20m").await
     };
     let steps = async {
         this.settles(1).await?;
@@ -45,11 +45,6 @@ impl OnMachines<'_> {
         self.controllers().await?.pop().context("there is no controller")
     }
 
-    async fn pretend_old_certificates(&self) -> Result<()> {
-        let soon = format!("{:.0}", now() + SignedDuration::from_hours(60 * 24));
-        self.run.annotate(MACHINE, name(&self.only_controller().await?), EXPIRY, &soon).await
-    }
-
     /// Waits for the condition, which `describe` must show too, and returns its message.
     async fn is_told(&self, reason: &str, why: &str) -> Result<String> {
         let message = self.run.until_condition(CONTROL_PLANE, NAME, RENEWED, reason, &[why]).await?;
@@ -62,11 +57,6 @@ impl OnMachines<'_> {
 
     async fn types(&self, commands: &str) -> Result<()> {
         shell(self.run, &self.run.folder(&format!("{}/home", self.run.namespace))?, &[], commands).await
-    }
-
-    async fn until_nothing_is_asked(&self) -> Result<()> {
-        let is_absent = |it: &Value| crate::support::condition(it, RENEWED).is_none();
-        self.run.until(CONTROL_PLANE, NAME, "it asks for no renewal", is_absent).await.map(drop)
     }
 
     async fn restarts_as_told(&self, why: &str) -> Result<()> {
@@ -85,29 +75,11 @@ impl OnMachines<'_> {
         self.types(message.split('`').nth(1).context("the message has no command")?).await?;
         let recorded = annotated(&self.only_controller().await?, EXPIRY).context("no expiry is recorded")?;
         ensure!(after.iter().all(|it| recorded <= *it), "{recorded} is later than {after:?}");
-        self.until_nothing_is_asked().await?;
         self.until_controllers(1).await?;
         self.log(&format!(
             "a restart has moved the expiry from {} to {}; {recorded} is recorded",
             before[0], after[0]
         ));
-        Ok(())
-    }
-
-    /// The same edit shortens the certificates of the new controller.
-    async fn is_replaced_as_told(&self) -> Result<()> {
-        let old = self.only_controller().await?;
-        self.edit(json!({"updateStrategy": "Recreate"})).await?;
-        self.pretend_old_certificates().await?;
-        self.is_told("ReplacementNeeded", "set spec.rollout.after to the current time").await?;
-        let mut change = json!({"rollout": {"after": format!("{:.0}", now())}});
-        set_lifetime(&mut change, BRIEF_LIFETIME);
-        self.edit(change).await?;
-        self.until_nothing_is_asked().await?;
-        // `until_replaced` would backdate the join, from which the manager counts the lifetime.
-        self.run.until_deleted(MACHINE, name(&old)).await?;
-        self.until_controllers(1).await?;
-        self.log("rollout.after has replaced the controller");
         Ok(())
     }
 

@@ -64,8 +64,9 @@ pub use virtual_address::keepalived_binary;
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 34] = [
+pub const LONG: [&str; 35] = [
     KILLED,
+    "defaults-machines",
     "updates",
     "rollouts",
     "domains",
@@ -128,6 +129,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
         "domains" => Box::pin(domains::controllers_stay_spread_and_a_full_domain_blocks_no_repair(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
+        "defaults-machines" => Box::pin(defaults::safeguards_act_without_a_setting(run)),
         "typos" => Box::pin(typos::cost_neither_quorum_nor_writes(run)),
         "soak-machines" => Box::pin(soak::clusters_settle_and_lose_no_write(run)),
         "site" => Box::pin(site::a_site_outlives_a_shutdown_and_the_return_of_a_lost_controller(run)),

@@ -45,7 +45,7 @@ impl<'a> OnMachines<'a> {
         Self::with_objects(run, pool, objects)
     }
 
-    async fn edit_cluster(&self, edit: impl FnOnce(&mut Value)) -> Result<()> {
+    pub(super) async fn edit_cluster(&self, edit: impl FnOnce(&mut Value)) -> Result<()> {
         let mut cluster = self.run.get(CAPI_CLUSTER, NAME).await?;
         edit(&mut cluster);
         self.run.patch(CAPI_CLUSTER, NAME, json!({"spec": {"topology": cluster["spec"]["topology"]}})).await
@@ -64,7 +64,7 @@ impl<'a> OnMachines<'a> {
     }
 
     /// Waits until the cluster is as its topology says, with so many workers, and returns their Machines.
-    async fn until_available(&self, count: usize) -> Result<Vec<Value>> {
+    pub(super) async fn until_available(&self, count: usize) -> Result<Vec<Value>> {
         const TRUE: [&str; 4] =
             ["TopologyReconciled", "Available", "ControlPlaneMachinesUpToDate", "WorkerMachinesUpToDate"];
         answer(&format!("the Cluster is Available with {count} workers"), || async {

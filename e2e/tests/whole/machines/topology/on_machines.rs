@@ -36,7 +36,8 @@ pub async fn a_cluster_of_the_shipped_class_is_changed_through_its_topology(
         for machine in this.controllers().await? {
             let limits = &machine["spec"]["deletion"];
             ensure!(
-                limits["nodeDrainTimeoutSeconds"] == 600,
+                limits["nodeVolumeDetachTimeoutSeconds"] == 300
+                    && limits["nodeDrainTimeoutSeconds"].is_null(),
                 "{} has the time limits {limits}",
                 name(&machine)
             );

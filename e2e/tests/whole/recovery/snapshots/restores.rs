@@ -23,7 +23,7 @@ pub async fn clusters_without_workers_are_restored(run: &TestRun) -> Result<()> 
     let step = async |name: &str| match name {
         "refusals" => bad_snapshots_change_nothing(run, &store, &witness).await,
         "class" => the_variable_of_the_class_follows(run, &witness).await,
-        "copy" => a_copy_has_another_name(run).await,
+        "copy" => super::copies::a_copy_and_its_original_are_strangers(run, &store).await,
         "sqlite" => sqlite_is_restored_with_the_role_edit(run, &store).await,
         "aftercare" => super::aftercare::configuration_and_tokens_are_current(run, &store).await,
         "new-cas" => new_cas::lock_out_old_credentials(run, &witness).await,
@@ -99,16 +99,6 @@ async fn the_variable_of_the_class_follows(run: &TestRun, witness: &Witness) -> 
     crate::plug_in::describe_shows_a_healthy_cluster(run, BLOG, &["Snapshot"]).await
 }
 
-async fn a_copy_has_another_name(run: &TestRun) -> Result<()> {
-    let snapshot = back_up(run, BLOG).await?;
-    apply_standalone(run, "copy", json!({"service": node_port(), "restore": {"snapshot": snapshot}})).await?;
-    run.log(&run.until_condition(CLUSTER, "copy", "Restoring", "ConfirmationNeeded", &[]).await?);
-    shown(run, &PlugIn::of_administrator(run), &["restore", "copy", "--from", &snapshot, "--yes"]).await?;
-    hosted_ready(run, "copy", 1, 1).await?;
-    Witness::of(run, "copy")?.finds_the_data().await?;
-    run.delete(CLUSTER, "copy").await
-}
-
 /// The same Snapshot is restored twice, and each restore saves what it replaces.
 async fn sqlite_is_restored_with_the_role_edit(run: &TestRun, store: &Store) -> Result<()> {
     let pvc =
@@ -129,6 +119,6 @@ async fn sqlite_is_restored_with_the_role_edit(run: &TestRun, store: &Store) -> 
     run.delete(CLUSTER, "lite").await
 }
 
-fn node_port() -> Value {
+pub(super) fn node_port() -> Value {
     json!({"type": "NodePort", "portAllocation": "Auto"})
 }
