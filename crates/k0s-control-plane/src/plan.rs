@@ -273,7 +273,9 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
                 let deletion = (!machine.object.is_deleting()).then(|| delete(&machine.object));
                 [deletion, machine.has(HOOK).then(|| annotate(&machine.object, &json!({ HOOK: null })))]
             });
-            keyring::keep(observed).into_iter().chain(each.flatten()).collect()
+            // The policy knows Cluster API only by the usual name of its account.
+            let unlabelled = observed.machines.iter().flat_map(|it| last_controller::effects(observed, it));
+            keyring::keep(observed).into_iter().chain(unlabelled).chain(each.flatten()).collect()
         }
         Step::RemoveFinalizer => {
             keyring::deletion(observed).into_iter().chain([Effect::RemoveFinalizer]).collect()

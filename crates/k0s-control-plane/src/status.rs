@@ -186,6 +186,7 @@ impl Report<'_> {
             k0s_config_synced::TYPE if condition.reason == k0s_config_synced::FAILED && is_unanswered => {
                 Some(Event::if_lasting(condition))
             }
+            k0s_config_synced::TYPE if condition.reason == k0s_config_synced::PENDING => None,
             k0s_config_synced::TYPE | remediating::TYPE if !condition.message.is_empty() => {
                 Some(Event::of(condition, true))
             }

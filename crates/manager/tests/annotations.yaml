@@ -411,6 +411,7 @@ records:
 - k0smotron.io/ca-keys-in-user-data
 - k0smotron.io/copied-data
 - k0smotron.io/keeps-cluster
+- k0smotron.io/token-removed-at
 - k0smotron.io/node-local-config
 - k0smotron.io/proxy-namespace
 - k0smotron.io/renewal-not-before

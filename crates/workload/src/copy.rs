@@ -2,20 +2,24 @@
 
 use anyhow::Result;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingAdmissionPolicy, ValidatingWebhookConfiguration,
 };
 use k8s_openapi::api::core::v1::{ConfigMap, Node, Secret, ServiceAccount};
 use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, RoleBinding};
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Patch, PatchParams};
-use kube::{Api, Client};
+use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use crate::cluster::WorkloadCluster;
 
 /// The match condition that turns a webhook or a policy off meanwhile. No webhook in the copy has a pod that could answer.
 const OFF: &str = "k0smotron-copy";
+/// Annotation of a token Secret: when the token of the original was removed from it.
+const EMPTIED: &str = "k0smotron.io/token-removed-at";
+/// The controller manager is the leader by then, unless it is disabled.
+const PATIENCE: SignedDuration = SignedDuration::from_mins(1);
 const PAGE: u32 = 100;
 const AT_ONCE: usize = 8;
 /// The API server adds its CAs to this ConfigMap, and never takes one out.
@@ -32,7 +36,11 @@ fn with_fields(fields: &str) -> ListParams {
 impl WorkloadCluster {
     /// Works on the objects that were created before `copied_at`, and returns whether that is complete. It can be repeated.
     /// `ca` is the certificate of the copy's CA.
-    pub async fn separate_from_original(&self, copied_at: Timestamp, ca: &[u8]) -> Result<bool> {
+    pub async fn separate_from_original(
+        &self,
+        (copied_at, now): (Timestamp, Timestamp),
+        ca: &[u8],
+    ) -> Result<bool> {
         self.switch_admission(false).await?;
         let personal = || ListParams::default().labels("k0smotron.io/access");
         let is_old = |it: &ObjectMeta| it.creation_timestamp.as_ref().is_none_or(|time| time.0 < copied_at);
@@ -42,13 +50,17 @@ impl WorkloadCluster {
             (kind::<RoleBinding>(), personal()),
             (kind::<ServiceAccount>(), with_fields("metadata.namespace=k0smotron-access")),
             (kind::<Node>(), ListParams::default()),
-            // Kubernetes creates these again.
+            // The API server creates it again.
             (kind::<ConfigMap>(), with_fields(TRUSTED_CAS)),
-            (kind::<ConfigMap>(), with_fields("metadata.name=kube-root-ca.crt")),
         ] {
             let old = self.find(&kind, which).await?.into_iter().filter(|it| is_old(&it.metadata));
             each(old, async |it| self.remove(&kind, &it).await).await?;
         }
+        // No pod starts without this ConfigMap, so it cannot be left to a controller that a webhook may refuse.
+        let (maps, text) = (kind::<ConfigMap>(), String::from_utf8_lossy(ca));
+        let roots = self.find(&maps, with_fields("metadata.name=kube-root-ca.crt")).await?.into_iter();
+        let outdated = roots.filter(|it| it.data["data"]["ca.crt"] != *text);
+        each(outdated, async |it| self.change(&maps, &it, json!({"data": {"ca.crt": text}})).await).await?;
         // k0s may have put the key of the copy's own API proxy into one of these.
         let (secrets, own) = (kind::<Secret>(), json!(k8s_openapi::ByteString(ca.to_vec())));
         let is_foreign = |it: &DynamicObject| it.data["data"]["ca.crt"] != own;
@@ -58,16 +70,36 @@ impl WorkloadCluster {
         if is_renewed.is_empty() {
             return Ok(false);
         }
-        let tokens = self.find(&secrets, with_fields("type=kubernetes.io/service-account-token")).await?;
-        each(tokens.into_iter().filter(|it| is_old(&it.metadata)), async |it| {
+        let mut tokens = self.find(&secrets, with_fields("type=kubernetes.io/service-account-token")).await?;
+        let emptied = |it: &DynamicObject| {
+            it.annotations()
+                .get(EMPTIED)
+                .and_then(|time| time.parse::<Timestamp>().ok())
+                .filter(|time| *time >= copied_at)
+        };
+        tokens.retain(|it| is_old(&it.metadata));
+        // The controller manager gives up on a Secret that a webhook refuses, so the webhooks wait for it.
+        let is_awaited = |it: &DynamicObject| {
+            emptied(it)
+                .is_none_or(|at| it.data["data"]["token"].is_null() && now.duration_since(at) < PATIENCE)
+        };
+        if !tokens.iter().any(is_awaited) {
+            return self.switch_admission(true).await.map(|()| true);
+        }
+        each(tokens.into_iter().filter(|it| emptied(it).is_none()), async |it| {
             if it.data["immutable"] == true {
                 return self.remove(&secrets, &it).await;
             }
             // Kubernetes issues a token only into a Secret that has none.
-            self.change(&secrets, &it, json!({"data": {"token": null}})).await
+            self.change(
+                &secrets,
+                &it,
+                json!({"metadata": {"annotations": {EMPTIED: now}}, "data": {"token": null}}),
+            )
+            .await
         })
-        .await?;
-        self.switch_admission(true).await.map(|()| true)
+        .await
+        .map(|()| false)
     }
 
     /// Policies come first, because they can refuse changes of webhooks, while nothing can refuse those of policies.

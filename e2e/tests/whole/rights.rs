@@ -40,6 +40,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "authorization.k8s.io/subjectaccessreviews",
         "clients of metrics; tested in crates/manager/tests/process",
     ),
+    (
+        "bootstrap",
+        "patch",
+        "cluster.x-k8s.io/machines",
+        "a dead worker; used in the long run, by the scenario defaults-machines",
+    ),
     ("control-plane", "*", "batch/cronjobs", "used in the long run, by the scenario from-go"),
     (
         "control-plane",

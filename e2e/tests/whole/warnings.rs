@@ -23,6 +23,8 @@ pub const ANY: Names = &[];
 const PROVOKING: &[(&str, Names, Names)] = &[
     // Advice about the scenario's settings.
     ("hosted-ranges", &[], &["RangesKept"]),
+    // The deletion may meet a restart.
+    ("defaults-machines", &[], &["CertificatesExpiring", "CleanUpFailed"]),
     ("hcp-topology", &[], &["NotationDiffers"]),
     ("notations", &[], &["KubeletDiffers", "NotationDiffers"]),
     ("rollouts", &[], &["CreatesFirst"]),

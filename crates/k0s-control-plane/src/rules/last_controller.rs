@@ -19,6 +19,7 @@ pub fn is_discarded(machine: &OwnMachine) -> bool {
 /// confirmed restore has the user delete all Machines.
 pub fn effects(observed: &Observed, machine: &OwnMachine) -> Vec<Effect<Action>> {
     let keeps_host = observed.joined().any(|it| it.name() == machine.name())
+        && !observed.is_deleting()
         && !machine.is_remote()
         && !is_discarded(machine)
         && observed.recovery.record.run_in(Phase::Checked).is_none();

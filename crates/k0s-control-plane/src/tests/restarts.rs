@@ -28,6 +28,10 @@ pub fn restart(observed: &mut Observed, outcome: &Outcome) -> Value {
     patch_machines(observed, &asked.effects);
     let waiting = plan(observed);
     assert_eq!((waiting.step, waiting.effects.len()), ("WaitingForRestart", 0));
+    assert!(
+        waiting.events.iter().all(|it| !it.message.contains("has not reached")),
+        "an edit is no cause for a warning"
+    );
 
     let at = observed.machines.iter().position(|it| matches!(it.restart(), Some((_, None)))).unwrap();
     let request = Request::of(observed.machines[at].object.annotations()).unwrap();

@@ -254,3 +254,5 @@ names:
 - k0smotron.io/keeps-cluster k0smotron.io/discard-last-controller
 # An older manager moves the proxy back at its next renewal.
 - k0smotron.io/proxy-namespace
+# It is on Secrets of a copy, which has the feature k0smotron.io/copied-data.
+- k0smotron.io/token-removed-at

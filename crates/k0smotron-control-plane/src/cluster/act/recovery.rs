@@ -119,7 +119,9 @@ impl Actor<'_> {
         let copied_at = seen.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
         let name = wanted.certificate_secret(CertificateType::Ca);
         let (ca, _) = keys::read_ca(hosted.context.client(), &seen.origin.namespace, &name).await?;
-        if workload.uid().await.yes().is_none() || !workload.separate_from_original(copied_at, &ca).await? {
+        if workload.uid().await.yes().is_none()
+            || !workload.separate_from_original((copied_at, seen.now), &ca).await?
+        {
             return Ok(false);
         }
         let what = Kind::ConfigMap.id(&seen.origin.namespace, &map.name);

@@ -15,14 +15,16 @@ restart() (
   else /etc/init.d/k0scontroller restart; fi
 ) > /dev/null 2>&1 < /dev/null
 answers() { "$K0S" kubectl --kubeconfig "$DATA_DIR/pki/admin.conf" --request-timeout=5s get --raw /readyz > /dev/null 2>&1 < /dev/null; }
-programs() { cat /run/k0s/kube-apiserver.pid /run/k0s/etcd.pid /run/k0s/kine.pid 2>/dev/null; }
-# k0s gives its API server two minutes. Programs that it has had to start again and again will not work, so the outage ends
-# sooner. The second look catches one that exits a little after its start.
+# Whether k0s has ended, or its programs keep doing so. Knowing that early shortens the outage.
+has_failed() {
+  [ -d /run/systemd/system ] || return 1
+  ! systemctl -q is-active k0scontroller || [ "$(journalctl -q -u k0scontroller -o cat --since "@$SINCE" |
+    grep -aE ' component=(etcd|kine|kube-apiserver)( |$)' | grep -acE 'Failed to wait for process|terminated unexpectedly')" -ge 4 ]
+}
+# k0s gives its API server two minutes. The second look catches one that exits a little after its start.
 is_ready() {
-  deadline=$(($(date +%s) + 150)) starts=0 seen=
-  while [ "$(date +%s)" -lt "$deadline" ] && [ "$starts" -lt 7 ]; do
-    now=$(programs)
-    [ -z "$now" ] || [ "$now" = "$seen" ] || starts=$((starts + 1)) seen=$now
+  SINCE=$(($(date +%s) - 1))
+  while [ "$(date +%s)" -lt $((SINCE + 150)) ] && ! has_failed; do
     if answers && sleep 10 && answers; then return 0; fi
     sleep 1
   done
@@ -46,7 +48,6 @@ if [ -n "$CONFIG" ]; then
   if [ "$BEGIN" = no ] && cmp -s "$H/restart.new" "$CONFIG" && is_ready; then rm -f "$former"; report restarted; fi
   put "$H/restart.new" || fail "cannot write $CONFIG"
 fi
-SINCE=$(date +%s)
 restart
 if is_ready; then rm -f "$former"; report restarted; fi
 why=$(service_failure)

@@ -47,11 +47,10 @@ pub async fn are_neither_forced_nor_wiped_for_nothing(run: &TestRun) -> Result<(
             topology::variable(cluster, "workerArgs").as_array_mut().unwrap().push(json!("--labels=a=b"));
         })
         .await?;
-        let user = PlugIn::of_administrator(run);
-        user.explains(NAME, "disruption budget keeper", "").await?;
+        this.until_described("disruption budget keeper").await?;
         this.set_budget(2).await?;
 
-        user.explains(NAME, &format!("this host has k0s {}; install k0s {}", old.version, new.version), "")
+        this.until_described(&format!("this host has k0s {}; install k0s {}", old.version, new.version))
             .await?;
         tokio::time::sleep(Duration::from_mins(1)).await;
         let now = this.workers().await?;
@@ -75,6 +74,18 @@ pub async fn are_neither_forced_nor_wiped_for_nothing(run: &TestRun) -> Result<(
 }
 
 impl OnMachines<'_> {
+    async fn until_described(&self, text: &str) -> Result<()> {
+        let shown = answer("describe names the cause", || async {
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            let shown = PlugIn::of_administrator(self.run).output(&["describe", NAME]).await?;
+            ensure!(shown.contains(text), "it shows:\n{shown}");
+            Ok(shown)
+        })
+        .await?;
+        self.log(&format!("describe shows:\n{}", shown.trim_end()));
+        Ok(())
+    }
+
     /// The released class had the limit. Cluster API changes such a field on the Machines that exist.
     async fn the_class_loses_its_time_limit_in_place(&self, before: &[Value]) -> Result<()> {
         let uids = async || {
@@ -124,6 +135,8 @@ impl OnMachines<'_> {
             "containers": [{"name": "c", "image": BUSYBOX, "args": ["-c", "echo a secret; sleep 9999"]}],
             "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": apart}},
             "terminationGracePeriodSeconds": 1,
+            // Kubernetes itself deletes other pods after five minutes on a dead Node, whatever their budget says.
+            "tolerations": [{"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute"}],
         });
         let objects = [
             json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata,

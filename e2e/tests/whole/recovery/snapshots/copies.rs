@@ -68,6 +68,7 @@ pub async fn a_copy_and_its_original_are_strangers(run: &TestRun, store: &Store)
             let line = String::from_utf8(certificate)?.lines().nth(5).unwrap().to_owned();
             ensure!(trusted.contains(&line) == is_same, "{name} and the CA {ca}");
         }
+        restored.ask(&["get", "configmap", "kube-root-ca.crt", "-n", "precious"]).await?;
         let refusal = restored.ask(&["create", "secret", "generic", "new", "-n", "precious"]).await;
         ensure!(
             format!("{refusal:?}").contains("failed calling webhook"),
