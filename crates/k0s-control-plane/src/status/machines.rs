@@ -80,6 +80,10 @@ impl Report<'_> {
             return None;
         }
         let members = self.members.as_ref()?;
+        let as_last = Cause::LastController(one.name());
+        if membership::decide(self.facts) == membership::Step::Wait(as_last.clone()) {
+            return Some(of_cause(self.observed, &as_last).1);
+        }
         let leaver = members.controllers.iter().find(|other| other.is_leaving());
         let cause =
             leaver.map(|other| Cause::Leaving(other.name())).or_else(|| members.may_leave(one).err())?;

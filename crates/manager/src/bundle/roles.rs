@@ -285,7 +285,14 @@ fn for_users() -> Vec<Value> {
                 "metadata": { "name": format!("k0smotron-{name}") },
                 "rules": GROUPS.iter().filter_map(of_group).collect::<Vec<_>>(),
             });
-            if name != "reader" {
+            if name == "reader" {
+                // `describe` begins with these, and Cluster API aggregates them to no role.
+                let of_cluster_api =
+                    ["clusters", "machinedeployments", "machinepools", "machines", "machinesets"];
+                let rule =
+                    json!({ "apiGroups": ["cluster.x-k8s.io"], "resources": of_cluster_api, "verbs": READ });
+                role["rules"] = GROUPS.iter().filter_map(of_group).chain([rule]).collect();
+            } else {
                 role["metadata"]["labels"][format!("rbac.authorization.k8s.io/aggregate-to-{name}")] =
                     json!("true");
             }
