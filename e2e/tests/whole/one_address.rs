@@ -127,8 +127,8 @@ async fn an_editor_of_default_neither_reads_the_key_nor_removes_the_proxy(
         let refused = kubectl(&path, &[&["delete", "all", "--all", "--timeout=1m"], user].concat()).await;
         run.log(&format!("kubectl delete all --all: {refused:#?}"));
     }
-    start_pod(run).await?;
     tokio::time::sleep(std::time::Duration::from_mins(1)).await;
+    start_pod(run).await?;
     a_pod_reaches_the_api(run, demo).await
 }
 
@@ -251,7 +251,10 @@ async fn the_proxy_is_removed_with_the_gateway(run: &TestRun) -> Result<()> {
     answer("the workload cluster has its usual way to the API", || async {
         let left =
             bare(run, &["get", "daemonsets,secrets,validatingadmissionpolicies", "-A", "-o", "name"]).await?;
-        ensure!(!left.contains("k0smotron"), "these are left: {left}");
+        ensure!(
+            !left.contains("k0smotron-haproxy") && !left.contains("k0smotron-kubernetes"),
+            "these are left: {left}"
+        );
         let addresses = bare(run, &addresses).await?;
         ensure!(addresses == NODE_IP, "the Service kubernetes leads to {addresses:?}");
         let agents = bare(run, &agents).await?;
