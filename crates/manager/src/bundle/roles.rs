@@ -289,9 +289,9 @@ fn for_users() -> Vec<Value> {
                 // `describe` begins with these, and Cluster API aggregates them to no role.
                 let of_cluster_api =
                     ["clusters", "machinedeployments", "machinepools", "machines", "machinesets"];
-                let rule =
+                let further =
                     json!({ "apiGroups": ["cluster.x-k8s.io"], "resources": of_cluster_api, "verbs": READ });
-                role["rules"] = GROUPS.iter().filter_map(of_group).chain([rule]).collect();
+                role["rules"] = GROUPS.iter().filter_map(of_group).chain([further]).collect();
             } else {
                 role["metadata"]["labels"][format!("rbac.authorization.k8s.io/aggregate-to-{name}")] =
                     json!("true");

@@ -1,3 +1,4 @@
+# shellcheck shell=sh disable=SC2154
 # What a kubelet, kube-proxy and the CNI leave outside the directories of k0s, and `k0s reset` does not remove (R-61).
 # Called before the reset. Its note outlasts an attempt that is cut off. Many hosts have no iptables but that of k0s.
 note_kubelet() {

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Restarts the controller, once for the request ID. BEGIN=no: only reports or completes a restart that has begun.
 # With CONFIG, that file gets the standard input, and is put back if k0s does not work with it.
 cd /

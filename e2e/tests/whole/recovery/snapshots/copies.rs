@@ -96,6 +96,10 @@ async fn furnish(run: &TestRun, original: &Witness) -> Result<String> {
     ];
     apply(&client, &objects).await?;
     let token = stored_token(original).await?;
+    answer("the namespace has the root CA", || {
+        original.ask(&["get", "configmap", "kube-root-ca.crt", "-n", "precious"])
+    })
+    .await?;
     let webhook = json!({
         "name": "guard.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "failurePolicy": "Fail",
         "clientConfig": {"url": "https://127.0.0.1:9/"},
