@@ -46,7 +46,6 @@ pub fn in_v1beta1(object: &mut Value) {
         let api_version = "infrastructure.cluster.x-k8s.io/v1beta1";
         *machines = json!({
             "infrastructureRef": {"apiVersion": api_version, "kind": template["kind"], "name": template["name"]},
-            "nodeDrainTimeout": format!("{}s", limits["nodeDrainTimeoutSeconds"]),
             "nodeVolumeDetachTimeout": format!("{}s", limits["nodeVolumeDetachTimeoutSeconds"]),
         });
     }
