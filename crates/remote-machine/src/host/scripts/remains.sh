@@ -2,8 +2,8 @@
 # What a kubelet, kube-proxy and the CNI leave outside the directories of k0s, and `k0s reset` does not remove (R-61).
 # Called before the reset. Its note outlasts an attempt that is cut off. Many hosts have no iptables but that of k0s.
 note_kubelet() {
-  # A k0s that does not embed its kubelet still puts iptables there.
-  [ -e "$DATA_DIR/bin/kubelet" ] || { [ -e "$DATA_DIR/kubelet.conf" ] && [ -e "$DATA_DIR/bin/xtables-nft-multi" ]; } || return 0
+  # Not every k0s embeds its kubelet, but each kubelet that has joined has a certificate.
+  [ -e "$DATA_DIR/bin/kubelet" ] || [ -L "${KUBELET_DIR:-$DATA_DIR/kubelet}/pki/kubelet-client-current.pem" ] || return 0
   mkdir -p "$H/remains" || fail "cannot write to $H"
   cp "$DATA_DIR"/bin/xtables-*-multi "$H/remains/" 2>/dev/null
 }
