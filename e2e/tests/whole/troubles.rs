@@ -53,7 +53,7 @@ async fn a_taken_node_port(run: &TestRun) -> Result<()> {
         run.until_condition(CLUSTER, "port", "ControlPlaneExposed", "NodePortTaken", &parts).await?;
     run.until_event(CLUSTER, "port", "NodePortTaken", &parts).await?;
     // This role has no right on pods.
-    let shown = PlugIn::with_role(run, "k0smotron-view")
+    let shown = PlugIn::with_role(run, "k0smotron-reader")
         .await?
         .explains("port", "Service occupant", "Choose another port")
         .await?;
