@@ -24,6 +24,11 @@ pub(crate) fn is_boolean(name: &str) -> bool {
     BOOLEANS.contains(&name)
 }
 
+/// Whether Go reads this text as true or false.
+pub(crate) fn is_boolean_value(text: &str) -> bool {
+    ["1", "t", "T", "true", "TRUE", "True", "0", "f", "F", "false", "FALSE", "False"].contains(&text)
+}
+
 /// One flag of a command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flag<'a> {

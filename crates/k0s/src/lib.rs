@@ -22,6 +22,7 @@ mod fixed;
 mod flags;
 mod install;
 mod kine;
+mod kubelet_values;
 pub mod names;
 mod network;
 mod node_labels;

@@ -4,10 +4,10 @@
 //! text repeats a value that could be a secret.
 
 use crate::args::KUBELET;
-use crate::flags::is_boolean;
+use crate::flags::{is_boolean, is_boolean_value};
 use crate::install::unquoted;
 use crate::node_labels::{is_name, is_word};
-use crate::{Flag, Role, flags, has_expansion, is_workerish, shell_words};
+use crate::{Flag, Role, flags, has_expansion, is_workerish, kubelet_values, shell_words};
 
 const OF_WORKER: &str = "cidr-range cri-socket d data-dir debug debugListenOn e enable-cloud-provider env feature-gates force \
     ignore-pre-flight-checks iptables-mode kubelet-extra-args kubelet-root-dir l labels logging profile start status-socket \
@@ -89,16 +89,14 @@ fn of_k0s(role: Role, flag: &Flag<'_>) -> Option<String> {
     let bare = if name.starts_with("--") { bare } else { bare.get(..1)? };
     if is_final(name) && !has(OF_WORKER, bare) && !(role == Role::Controller && has(OF_CONTROLLER, bare)) {
         let name = name.split(' ').next()?;
-        return Some(format!(
-            "k0s exits on the unknown flag {name:.64}; correct it, or move it to {KUBELET}"
-        ));
+        let remedy =
+            if has(OF_KUBELET, bare) { &format!("move it to {KUBELET}") } else { "correct or remove it" };
+        return Some(format!("k0s exits on the unknown flag {name:.64}; {remedy}"));
     }
     let value = flag.value.filter(|it| is_final(it))?;
     let mut items = value.split(',');
     let remedy = match name {
-        _ if is_boolean(name) && !flag.is_true() && !has("false f F FALSE False 0", value) => {
-            "use true or false"
-        }
+        _ if is_boolean(name) && !is_boolean_value(value) => "use true or false",
         "--cri-socket" if !value.is_empty() && !value.starts_with("remote:") => "begin it with remote:",
         "--iptables-mode" if !value.is_empty() && !has("auto nft legacy", value) => "use auto, nft or legacy",
         "--disable-components" if !value.is_empty() && !items.clone().all(|it| has(COMPONENTS, it)) => {
@@ -130,6 +128,9 @@ fn of_kubelet(word: &str) -> Vec<String> {
         }
         _ if let Some((_, release)) = REMOVED.iter().find(|(names, _)| has(names, &name)) => {
             format!("from {release} on, the kubelet exits on the flag --{name}; remove it")
+        }
+        _ if let Some(form) = kubelet_values::expected(&name, value).filter(|_| is_final(value)) => {
+            format!("the kubelet exits on this value of --{name}; use {form}")
         }
         _ if !is_final(flag)
             || has(OF_KUBELET, &name)
@@ -189,6 +190,14 @@ mod tests {
             ("--kubelet-extra-args=--max_pod=1", "unknown flag --max_pod"),
             ("--kubelet-extra-args=--cloud-provider=aws", "use external"),
             ("--kubelet-extra-args=--cloud-config=/a", "from 1.34 on"),
+            ("--kubelet-extra-args=--max-pods=many", "--max-pods; use a whole number"),
+            ("--kubelet-extra-args=--fail-swap-on=no", "true or false"),
+            ("--kubelet-extra-args=--sync-frequency=60", "a duration"),
+            ("--kubelet-extra-args=--kube-reserved=cpu:1", "key=value"),
+            ("--kubelet-extra-args=--eviction-hard=memory.available=1Gi", "memory.available<500Mi"),
+            ("--kubelet-extra-args=--feature-gates=NodeSwap", "Name=true"),
+            ("--kubelet-extra-args=--address=localhost", "an IP address"),
+            ("--kubelet-extra-args=--cpu-manager-policy=Static", "one of none, static"),
             ("--max-pods=10", "move it to --kubelet-extra-args"),
             ("--enable-worker", "unknown flag --enable-worker"),
             ("--debug|true", "no flag"),
@@ -213,6 +222,7 @@ mod tests {
             "--taints=$TAINTS|--taints={{ ds.taints }}|$MORE",
             "--kubelet-extra-args=\"--node-ip=$(hostname -I | cut -d ' ' -f 1) --eviction-hard=memory.available<1Gi\"",
             "--kubelet-extra-args=--provider-id={{ ds.meta_data.id }} --max_pods=1 --cloud-provider=external -v=2",
+            "--kubelet-extra-args=--max-pods=$PODS --kube-reserved= --feature-gates=A=true,B=0, --pod-max-pids=-1",
             "--labels a=b|--env A=b|-d|-eA=b|--enable-cloud-provider=false|--cri-socket=remote:unix:///a|-l kubelet=3",
         ] {
             let items = items.replace(" | ", " ; ");

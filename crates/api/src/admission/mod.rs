@@ -281,6 +281,17 @@ mod tests {
     }
 
     #[test]
+    fn c92_a_flag_on_which_a_hosted_k0s_exits_gets_a_warning() {
+        for (flag, is_refused) in
+            [("--disable-components=metrics", true), ("--debugg", true), ("--debug", false)]
+        {
+            for text in warnings("K0smotronControlPlane", &json!({"controlPlaneFlags": [flag]})) {
+                assert_eq!(text.contains("controlPlaneFlags: k0s "), is_refused, "{flag}: {text}");
+            }
+        }
+    }
+
+    #[test]
     fn h110_a_mounted_file_that_is_read_once_gets_a_warning() {
         let mounts =
             json!([{"path": "/etc/a/", "configMap": {"name": "a"}}, {"path": "/etc/a/b", "emptyDir": {}}]);

@@ -55,6 +55,7 @@ fn hosted(
     let mut all = Vec::from_iter(without_suffix(spec.wanted_version(), '-'));
     all.extend(spec.former_service_advice(annotations));
     all.extend(spec.config_advice(stage));
+    all.extend(flag_advice(spec));
     all.extend(mounted_files::warnings(spec));
     match spec.kine_source() {
         _ if spec.storage_type() != StorageType::Kine => {}
@@ -84,6 +85,12 @@ fn hosted(
     all.extend(data_loss::warnings(spec));
     all.extend(super::backup::hosted(spec));
     all
+}
+
+fn flag_advice(spec: &HostedControlPlaneSpec) -> impl Iterator<Item = String> {
+    let flags = k0s::controller_flags(&spec.control_plane_flags, &[]).unwrap_or_default();
+    let refused = k0s::refused_arguments(Role::Controller, &flags).into_iter().take(ValidationError::MOST);
+    refused.map(|why| format!("spec.controlPlaneFlags: {why}"))
 }
 
 fn nats_advice(spec: &HostedControlPlaneSpec) -> Option<String> {
@@ -246,6 +253,7 @@ impl Admitted for K0smotronControlPlaneTemplate {
         };
         spec.config_advice(ConfigStage::Template)
             .into_iter()
+            .chain(flag_advice(spec))
             .chain(mounted_files::warnings(spec))
             .map(|advice| format!("spec.template.{advice}"))
             .chain(template_advice(&spec.into()))
