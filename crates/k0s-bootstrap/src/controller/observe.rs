@@ -122,7 +122,8 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
     observed.restores_from = own.and_then(|it| it.annotation(RESTORES_FROM)).map(str::to_owned);
     let start = start(&observed);
     hosts.observe_content(&mut observed.host).await?;
-    observed.missing_keys = missing_keys(hosts, reconcile, &cluster.name, start).await?;
+    observed.missing_keys =
+        missing_keys(hosts, reconcile, &cluster.name, start, observed.joins_without_keys).await?;
     if observed.host.config.spec.config.tunnel().is_some() && !hosts.has_kept_tunnel(&cluster) {
         let secret = hosts.key_secret(reconcile, &tunnel_secret(&cluster.name)).await?;
         observed.lacks_tunnel = secret.is_none_or(|secret| !secret.digests.contains_key(TUNNEL_MANIFEST));
@@ -152,12 +153,13 @@ async fn missing_keys(
     reconcile: &Reconcile<K0sControllerConfig>,
     cluster: &str,
     start: Start,
+    joins_without_keys: bool,
 ) -> anyhow::Result<Vec<String>> {
     let mut missing = Vec::new();
     if start == Start::Join && !hosts.has_ca(reconcile, cluster).await? {
         missing.push(ca_secret(cluster, "ca"));
     }
-    for (suffix, ..) in start.key_pairs(false) {
+    for (suffix, ..) in start.key_pairs(joins_without_keys) {
         let name = ca_secret(cluster, suffix);
         let found = hosts.key_secret(reconcile, &name).await?;
         if check_ca(&name, found.as_ref(), true) != CaState::Usable {

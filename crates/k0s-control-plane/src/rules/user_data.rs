@@ -38,11 +38,12 @@ pub fn warning(observed: &Observed) -> Option<Event> {
             && change(observed, it).is_none()
     };
     let names: Vec<_> = observed.joined().filter(keeps_key).map(OwnMachine::name).collect();
+    names.first()?;
     let remedy = if up_to_date::can_be_replaced(observed) {
         "set spec.rollout.replaceFirstMachine to true, and spec.rollout.after to the current time"
     } else {
         "this control plane cannot replace its Machines, so restrict who may read that"
     };
     let message = format!("the user data of {} has the key of a CA; {remedy}", names.join(", "));
-    (!names.is_empty()).then(|| Event::warning(events::KEYS_IN_USER_DATA, message))
+    Some(Event::warning(events::KEYS_IN_USER_DATA, message))
 }
