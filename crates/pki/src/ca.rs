@@ -170,6 +170,13 @@ pub(crate) fn parse_certificate<'a>(
     X509Certificate::from_der(der).map(|(_, parsed)| parsed).map_err(|why| PkiError::unreadable(what, why))
 }
 
+/// When the first certificate in a PEM text expires.
+pub fn expiry(certificate: &[u8]) -> Option<Timestamp> {
+    let what = "certificate";
+    let chain = pem_blocks::certificates(what, certificate).ok()?;
+    Some(validity(what, &parse_certificate(what, chain.first()?).ok()?).ok()?.1)
+}
+
 /// From when and until when a certificate is valid.
 pub(crate) fn validity(
     what: &'static str,

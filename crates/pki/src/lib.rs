@@ -26,7 +26,7 @@ mod service_account;
 mod text;
 mod trust;
 
-pub use ca::{Ca, CaKind, generate_ca};
+pub use ca::{Ca, CaKind, expiry, generate_ca};
 pub use certificate::{CertificateTemplate, San, Usage};
 pub use certificates::{
     EtcdNames, cluster_admin, etcd_certificate, ingress_haproxy, metrics_client, nats_peer,

@@ -27,6 +27,9 @@ pub struct Installation {
     /// The user's own folders among a controller's manifests.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stacks: Vec<String>,
+    /// When the first of the certificates expires that k0s has issued to a controller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificates_expiry: Option<jiff::Timestamp>,
 }
 
 impl Installation {

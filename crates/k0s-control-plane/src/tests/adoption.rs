@@ -220,3 +220,19 @@ fn c82_hosts_that_were_not_inspected_are_static_if_their_cluster_has_no_cluster_
     observed.adoption.lacks_cluster_config = true;
     assert!(plan(&observed).message.contains("add --enable-dynamic-config=false"));
 }
+
+#[test]
+fn i30_adopted_certificates_keep_their_age() {
+    use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
+    let mut observed = hand_made();
+    let expiry = observed.now + jiff::SignedDuration::from_hours(20 * 24);
+    for at in 0..3 {
+        set_host(&mut observed, at, at, |it| it.certificates_expiry = Some(expiry));
+    }
+    machine(&mut observed, 2).annotations_mut().insert(EXPIRY.into(), "2099-01-01T00:00:00Z".into());
+    let adoption = plan(&observed);
+    assert!(!format!("{:?}", adoption.events).contains("count as new"));
+    patch_machines(&mut observed, &adoption.effects);
+    let events = format!("{:?}", plan(&observed).events);
+    assert!(events.contains(&format!("of m0, m1 may expire as early as {expiry:.0}")), "{events}");
+}

@@ -119,6 +119,11 @@ async fn installation(
             let text = ask(shell, READ, &format!("{}/pki/{public}", facts.data_dir())).await?;
             found.keys.extend(digest(text).map(|it| (suffix.to_owned(), it)));
         }
+        for name in ["server.crt", "etcd/server.crt"] {
+            let text = ask(shell, READ, &format!("{}/pki/{name}", facts.data_dir())).await?;
+            let expiry = text.and_then(|it| pki::expiry(it.as_bytes()));
+            found.certificates_expiry = found.certificates_expiry.into_iter().chain(expiry).min();
+        }
         let path = k0s::config_file(words).unwrap_or(names::CONFIG_PATH);
         let text = ask(shell, READ, path).await?;
         let has_file = text.is_some() || k0s::config_file(words).is_some();

@@ -3,7 +3,9 @@
 use api::records::JOINED_AT;
 use api::records::adoption::ADOPT;
 use cluster_api::Machine;
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK as HOOK, LABEL_CLUSTER_NAME};
+use cluster_api::names::{
+    ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY, ANNOTATION_CONTROL_PLANE_HOOK as HOOK, LABEL_CLUSTER_NAME,
+};
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use membership::{Facts, Members};
@@ -47,6 +49,9 @@ fn record(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Option<Ef
         FIXED: found.as_ref().and_then(|it| Some(it.fixed.as_ref()?.to_string())),
     }}});
     if let Some(found) = found {
+        if let Some(expiry) = found.certificates_expiry.filter(|_| !machine.has(EXPIRY)) {
+            patch["metadata"]["annotations"][EXPIRY] = json!(format!("{expiry:.0}"));
+        }
         let has_kubelet = found.has("--enable-worker") || found.has("--single");
         patch["metadata"]["labels"] = json!({ WORKER_ENABLED: has_kubelet.then_some("true") });
     }

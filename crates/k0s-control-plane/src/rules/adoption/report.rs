@@ -43,7 +43,8 @@ fn lines(observed: &Observed, facts: &Facts) -> Vec<String> {
     if let Some(replicas) = facts.replicas.filter(|it| *it > facts.active().count()) {
         all.push(format!("controllers will be added, because spec.replicas is {replicas}"));
     }
-    if observed.candidates().any(|it| !it.has(ANNOTATION_CERTIFICATES_EXPIRY)) {
+    let expiry = |machine: &OwnMachine| machine.installation()?.certificates_expiry;
+    if observed.candidates().any(|it| !it.has(ANNOTATION_CERTIFICATES_EXPIRY) && expiry(it).is_none()) {
         all.push(format!(
             "the age of the k0s certificates is unknown, so they count as new; put the expiry of pki/server.crt into each \
              Machine's annotation {ANNOTATION_CERTIFICATES_EXPIRY}"

@@ -129,12 +129,7 @@ impl OnMachines<'_> {
         self.import_keys().await?;
         self.apply_guide(guide::CLUSTER, 0)?;
         (0..=WORKER).try_for_each(|at| self.apply_guide(guide::HOST, at))?;
-        let risks = [
-            "flags --disable-components,",
-            "/etc/k0s/k0s.yaml",
-            "certificates is unknown",
-            "resets its hosts",
-        ];
+        let risks = ["flags --disable-components,", "/etc/k0s/k0s.yaml", "resets its hosts"];
         self.reconciled_says("ReadyToAdopt", &risks).await?;
         let shown = self.run_guide("Read the report").await?;
         ensure!(shown.starts_with("ReadyToAdopt: "), "{shown}");
@@ -147,6 +142,8 @@ impl OnMachines<'_> {
             self.run.until_true(MACHINE, &machine(at), "InfrastructureReady").await?;
         }
         self.run.until_true(MACHINE, &machine(WORKER), "Ready").await?;
+        let annotations = &self.run.get(MACHINE, &machine(0)).await?["metadata"]["annotations"];
+        ensure!(annotations[super::certificates::EXPIRY].is_string(), "no expiry among {annotations}");
         ensure!(self.run.list(CONTROLLER_CONFIG, "").await?.is_empty(), "a controller was created");
         Ok(())
     }
