@@ -34,9 +34,7 @@ pub async fn pods_and_hosts_outlive_the_upgrade(run: &TestRun) -> Result<()> {
     let (before, former) = (pods_and_machines(run).await?, sizes_of_binaries()?);
     drop(base_manager);
 
-    let state = run.bed.cluster.state().to_owned();
-    tokio::task::spawn_blocking(move || bed::upgrade(&Cluster::attach(&state)?)).await??;
-    testbed::cluster_api::available(&run.bed.cluster, NAMESPACE).await?;
+    upgrade(run).await?;
     fleet.machine(1)?.exec(&format!("touch {CONTINUE}")).await?;
     run.until_true(REMOTE_MACHINE, JOINING, BOOTSTRAP).await?;
     let runs = fleet.machine(1)?.exec("cat /var/lib/first-command").await?.lines().count();
@@ -63,7 +61,13 @@ pub async fn pods_and_hosts_outlive_the_upgrade(run: &TestRun) -> Result<()> {
     fleet.stop().await
 }
 
-async fn pods_and_machines(run: &TestRun) -> Result<String> {
+pub async fn upgrade(run: &TestRun) -> Result<()> {
+    let state = run.bed.cluster.state().to_owned();
+    tokio::task::spawn_blocking(move || bed::upgrade(&Cluster::attach(&state)?)).await??;
+    testbed::cluster_api::available(&run.bed.cluster, NAMESPACE).await
+}
+
+pub async fn pods_and_machines(run: &TestRun) -> Result<String> {
     let columns = "custom-columns=NAME:.metadata.name,UID:.metadata.uid,RESTARTS:.status.containerStatuses[*].restartCount";
     kubectl(&run.kubeconfig(), &["get", "pods,machines.cluster.x-k8s.io", "-o", columns]).await
 }

@@ -27,20 +27,9 @@ pub async fn a_worker_joins_by_hand_with_a_token(run: &TestRun, fleet: &Fleet) -
     let bearer = bearer(run, &token).await?;
     authenticate(&bearer).await.context("the new token does not work")?;
 
-    // The commands in the manual of k0s, with the arguments that hosts of the test bed need.
-    fleet.ssh(HOST, "umask 077; cat > /etc/k0s.token", &token).await?;
-    let install = "k0s install worker --token-file /etc/k0s.token --ignore-pre-flight-checks --cri-socket=remote:unix:///run/containerd/containerd.sock";
-    fleet.ssh(HOST, install, "").await?;
-    fleet.ssh(HOST, "k0s start", "").await?;
+    joins(run, fleet, ON_A_PVC, &token).await?;
     let nodes: Api<Node> = Api::all(workload_client(run, ON_A_PVC).await?);
     let host = &fleet.machines[HOST].name;
-    eventually("the host is a Ready node", || async {
-        let node = nodes.get_opt(host).await?;
-        let conditions = node.and_then(|node| node.status?.conditions).unwrap_or_default();
-        Ok(conditions.iter().any(|one| one.type_ == "Ready" && one.status == "True"))
-    })
-    .await?;
-    run.log("a worker joined manually, with the token of a JoinTokenRequest");
 
     let id = request["status"]["tokenID"].as_str().context("no token ID")?.to_owned();
     run.delete(REQUEST, name(&request)).await?;
@@ -65,6 +54,23 @@ pub async fn a_worker_joins_by_hand_with_a_token(run: &TestRun, fleet: &Fleet) -
     fleet.ssh(HOST, "rm -f /etc/k0s.token", "").await?;
     nodes.delete(host, &DeleteParams::default()).await?;
     run.log("the host was reset manually");
+    Ok(())
+}
+
+/// The commands in the manual of k0s, with the arguments that hosts of the test bed need.
+pub async fn joins(run: &TestRun, fleet: &Fleet, cluster: &str, token: &str) -> Result<()> {
+    fleet.ssh(HOST, "umask 077; cat > /etc/k0s.token", token).await?;
+    let install = "k0s install worker --token-file /etc/k0s.token --ignore-pre-flight-checks --cri-socket=remote:unix:///run/containerd/containerd.sock";
+    fleet.ssh(HOST, install, "").await?;
+    fleet.ssh(HOST, "k0s start", "").await?;
+    let nodes: Api<Node> = Api::all(workload_client(run, cluster).await?);
+    eventually("the host is a Ready node", || async {
+        let node = nodes.get_opt(&fleet.machines[HOST].name).await?;
+        let conditions = node.and_then(|node| node.status?.conditions).unwrap_or_default();
+        Ok(conditions.iter().any(|one| one.type_ == "Ready" && one.status == "True"))
+    })
+    .await?;
+    run.log("a worker joined manually, with the token of a JoinTokenRequest");
     Ok(())
 }
 

@@ -58,6 +58,9 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             soak::NAME => Box::pin(soak::clusters_settle_and_lose_no_write(run)).await,
             private_images::NAME => Box::pin(private_images::run_with_a_pull_secret(run)).await,
             one_address::NAME => Box::pin(one_address::is_shared_by_clusters(run)).await,
+            one_address::from_base::NAME => {
+                Box::pin(one_address::from_base::keeps_its_token_and_moves_its_proxy(run)).await
+            }
             databases::NAME => Box::pin(databases::keep_the_data_of_their_clusters(run)).await,
             availability::NAME => Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await,
             observed::NAME => Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await,

@@ -1,6 +1,8 @@
 //! Clusters that share the address of a Traefik (H-39, H-40). It belongs to the long run, because Traefik takes minutes
 //! to build.
 
+pub mod from_base;
+
 use anyhow::{Result, ensure};
 use e2e::demo::Demo;
 use e2e::images;
@@ -22,6 +24,9 @@ const TEAM: &str = "team";
 /// A standalone cluster without workers.
 const BARE: &str = "bare";
 const HOSTS: [&str; 4] = ["team-api", "team-agents", "bare-api", "bare-agents"];
+/// A request with the CA and the token that every pod gets.
+const ASK_THE_API: &str = "cd /var/run/secrets/kubernetes.io/serviceaccount && curl -sSf -m 5 --cacert ca.crt \
+                           -H \"Authorization: Bearer $(cat token)\" https://kubernetes.default.svc/api";
 
 pub async fn is_shared_by_clusters(run: &TestRun) -> Result<()> {
     let _traefik = traefik::start(&run.client, &run.kubeconfig(), NODE_IP, &run.folder(NAME)?).await?;
@@ -57,18 +62,23 @@ fn gateway(cluster: &str, name: &str) -> Value {
     routing(cluster, json!({"parentRefs": [{"name": name, "namespace": "gateway"}]}))
 }
 
-async fn terminated_tls_is_named_until_it_is_repaired(
-    run: &TestRun,
-    fleet: &Fleet,
-    demo: &Demo,
-) -> Result<()> {
-    // What any site provides for its hosts: DNS and images.
-    let host = fleet.machine(0)?;
+/// What any site provides for its hosts: DNS and images.
+async fn prepare_host(fleet: &Fleet, index: usize) -> Result<()> {
+    let host = fleet.machine(index)?;
     let resolvers = host.read_file("/etc/resolv.conf").await?;
     host.write_file("/etc/resolv.conf", &format!("nameserver {NODE_IP}\n{resolvers}")).await?;
     for image in [images::haproxy()?, images::curl()?] {
         host.import_image(&image).await?;
     }
+    Ok(())
+}
+
+async fn terminated_tls_is_named_until_it_is_repaired(
+    run: &TestRun,
+    fleet: &Fleet,
+    demo: &Demo,
+) -> Result<()> {
+    prepare_host(fleet, 0).await?;
     demo.apply(&run.bed, &fleet.machines[0], &fleet.key, |object| {
         if object["kind"] == "K0smotronControlPlane" {
             object["spec"]["service"] = json!({"type": "ClusterIP"});
@@ -132,12 +142,9 @@ async fn an_editor_of_default_neither_reads_the_key_nor_removes_the_proxy(
     a_pod_reaches_the_api(run, demo).await
 }
 
-/// With the CA and the token that every pod gets.
 async fn a_pod_reaches_the_api(run: &TestRun, demo: &Demo) -> Result<()> {
     let path = demo.kubeconfig(&run.bed.cluster)?;
-    let ask = "cd /var/run/secrets/kubernetes.io/serviceaccount && curl -sSf -m 5 --cacert ca.crt \
-               -H \"Authorization: Bearer $(cat token)\" https://kubernetes.default.svc/api";
-    let exec = ["exec", "curl", "--", "sh", "-c", ask];
+    let exec = ["exec", "curl", "--", "sh", "-c", ASK_THE_API];
     let versions = answer("a pod reaches the API", || kubectl(&path, &exec)).await?;
     ensure!(versions.contains("APIVersions"), "{versions}");
     run.log("a pod reaches https://kubernetes.default.svc");

@@ -79,7 +79,9 @@ impl TestRun {
                 crate::standalone::v1beta1_is_served_as_soon_as_it_is_ready(cluster, &progress).await?;
             }
             crate::versions::store_objects_as_v1beta1(cluster).await?;
-            if scenario() == crate::from_base::NAME || crate::operations::defaults::begins_with_the_base() {
+            if [crate::from_base::NAME, crate::one_address::from_base::NAME].contains(&&*scenario())
+                || crate::operations::defaults::begins_with_the_base()
+            {
                 crate::from_base::install(cluster, &progress).await?;
             }
             Ok(())

@@ -5,16 +5,16 @@ use e2e::pool::{JOIN_PORT, Pool};
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 
-use super::{back_up, roll_back, steps};
+use super::{back_up, roll_back, shown, steps};
 use crate::recovery::store::Store;
 use crate::recovery::witness::Witness;
 use crate::recovery::{SHOP, delete_namespace, demo};
-use crate::support::{HOSTED_CONTROL_PLANE, PlugIn, TestRun, answer, hosted_ready};
+use crate::support::{CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, TestRun, answer, hosted, hosted_ready};
 use crate::template::pods_logs_exec_and_services_work_through_the_hosted_control_plane as run_pods;
 
 pub async fn a_worker_outlives_restores_and_moves(run: &TestRun) -> Result<()> {
     let shop = Box::pin(Shop::comes_up(run)).await?;
-    shop.steps(run, "lost-volumes,lost-quorum,rollback,move-cancelled,move,secrecy").await?;
+    shop.steps(run, "lost-volumes,lost-quorum,rollback,move-cancelled,move,migration,secrecy").await?;
     delete_namespace(run).await
 }
 
@@ -61,6 +61,7 @@ impl Shop {
                 }
                 "move-cancelled" => self.stays_after_all(run).await?,
                 "move" => self.moves_there_and_back(run).await?,
+                "migration" => self.takes_its_worker_along(run).await?,
                 "secrecy" => self.leaks_nothing(run).await?,
                 _ => bail!("there is no such step"),
             }
@@ -73,16 +74,51 @@ impl Shop {
     pub async fn works_as_before(&self, run: &TestRun) -> Result<()> {
         self.witness.finds_the_data().await?;
         hosted_ready(run, SHOP, 1, 3).await?;
+        self.runs_a_new_pod(&self.witness).await
+    }
+
+    /// The manual's migration. A rule on the worker stands in for the load balancer whose address is pointed elsewhere.
+    async fn takes_its_worker_along(&self, run: &TestRun) -> Result<()> {
+        const NEW: &str = "migrated";
+        let snapshot = back_up(run, SHOP).await?;
+        let mut spec = run.get(CLUSTER, SHOP).await?["spec"].take();
+        let own = json!({"service": {"apiPort": 30074, "konnectivityPort": 30075}, "restore": {"snapshot": snapshot}});
+        spec.as_object_mut().unwrap().retain(|field, _| {
+            ["version", "k0sConfig", "externalAddress", "service", "backup"].contains(&field.as_str())
+        });
+        k0s::merge(&mut spec, own);
+        let mut cluster = hosted(NEW, &spec);
+        cluster["metadata"]["namespace"] = json!(run.namespace);
+        run.apply(&[cluster]).await?;
+        run.until_condition(CLUSTER, NEW, "Restoring", "ConfirmationNeeded", &[]).await?;
+        let restore = ["restore", NEW, "--from", &snapshot, "--yes", "--keep-identity"];
+        shown(run, &PlugIn::of_administrator(run), &restore).await?;
+        let rule =
+            format!("OUTPUT -p tcp -d {NODE_IP} --dport 30072 -j DNAT --to-destination {NODE_IP}:30074");
+        self.pool.hosts[0].exec(&format!("iptables -t nat -I {rule}")).await?;
+        let hibernate =
+            |is_on: bool| run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"hibernate": is_on}}));
+        hibernate(true).await?;
+        let migrated = Witness::of(run, NEW)?;
+        migrated.finds_the_data().await?;
+        self.runs_a_new_pod(&migrated).await?;
+        run.log("the worker has followed the migration, and its pods never stopped");
+        self.pool.hosts[0].exec(&format!("iptables -t nat -D {rule}")).await?;
+        hibernate(false).await?;
+        run.delete(CLUSTER, NEW).await
+    }
+
+    async fn runs_a_new_pod(&self, cluster: &Witness) -> Result<()> {
         let image = format!("--image={}", testbed::image::BUSYBOX);
-        self.witness
+        cluster
             .ask(&["run", "new", &image, "--restart=Never", "--command", "--", "/bin/sh", "-c", "echo hello"])
             .await?;
         answer("the worker runs a new pod", || async {
-            ensure!(self.witness.ask(&["logs", "new"]).await?.contains("hello"), "it has no log");
+            ensure!(cluster.ask(&["logs", "new"]).await?.contains("hello"), "it has no log");
             Ok(())
         })
         .await?;
-        self.witness.ask(&["delete", "pod", "new"]).await?;
+        cluster.ask(&["delete", "pod", "new"]).await?;
         let now = processes(&self.pool).await?;
         ensure!(now == self.processes, "the worker's pods were\n{}and are\n{now}", self.processes);
         Ok(())
