@@ -373,11 +373,13 @@ pub const KINDS: &[Kind] = &[
         short_names: &["jtr"],
         description: "Requests a token with which nodes join the cluster of a hosted control plane. The token is stored in a \
                       Secret of the same name.",
-        // Earlier releases stored the default `0s`, which `kubectl replace` drops. The status keeps the token's expiry.
+        // Earlier releases stored the default `0s`, which an apply can drop. The status keeps the token's expiry, so the
+        // value may go and come back.
         rules: &[(
             "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || \
              oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || \
-             (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && \
+             (self.spec.?expiry.orValue('0s') == '0s' && (oldSelf.value().spec.?expiry.orValue('') == '0s' || \
+             (!has(oldSelf.value().spec.expiry) && oldSelf.value().status.?expiresAt.orValue('') == 'never')) && \
              self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)",
             "spec cannot be changed once the token is issued; create a new JoinTokenRequest",
         )],

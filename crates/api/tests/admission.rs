@@ -128,6 +128,24 @@ async fn an_issued_token_request_cannot_be_changed() {
     merge(&client, &object, &json!({"metadata": {"labels": {"a": "b"}}})).await.unwrap();
 }
 
+#[tokio::test]
+async fn the_expiry_of_a_token_that_never_expires_may_go_and_come_back() {
+    let (_control_plane, client) = with_crds().await;
+    for (name, expires, is_allowed) in [("lasting", "never", true), ("daily", "2030-01-01T00:00:00Z", false)]
+    {
+        let object = object("JoinTokenRequest", name, json!({"clusterName": "c"}));
+        create(&client, &object, false).await.unwrap();
+        let status = Patch::Merge(json!({"status": {"tokenID": "abcdef", "expiresAt": expires}}));
+        api(&client, &object).patch_status(name, &PatchParams::default(), &status).await.unwrap();
+        assert_eq!(
+            merge(&client, &object, &json!({"spec": {"expiry": "0s"}})).await.is_ok(),
+            is_allowed,
+            "{name}"
+        );
+        merge(&client, &object, &json!({"spec": {"expiry": null}})).await.unwrap();
+    }
+}
+
 /// Otherwise an update of k0smotron could make an object that nobody can delete: finalizers could not be removed from
 /// it.
 #[tokio::test]

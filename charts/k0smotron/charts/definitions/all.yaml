@@ -50777,7 +50777,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (self.spec.?expiry.orValue('0s') == '0s' && (oldSelf.value().spec.?expiry.orValue('') == '0s' || (!has(oldSelf.value().spec.expiry) && oldSelf.value().status.?expiresAt.orValue('') == 'never')) && self.spec.role == oldSelf.value().spec.role && self.spec.clusterName == oldSelf.value().spec.clusterName)"
     served: true
     storage: true
     subresources:
@@ -50927,7 +50927,7 @@ spec:
         x-kubernetes-validations:
         - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
           optionalOldSelf: true
-          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (!has(self.spec.expiry) && oldSelf.value().spec.?expiry.orValue('') == '0s' && self.spec.role == oldSelf.value().spec.role && self.spec.clusterRef == oldSelf.value().spec.clusterRef)"
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec || (self.spec.?expiry.orValue('0s') == '0s' && (oldSelf.value().spec.?expiry.orValue('') == '0s' || (!has(oldSelf.value().spec.expiry) && oldSelf.value().status.?expiresAt.orValue('') == 'never')) && self.spec.role == oldSelf.value().spec.role && self.spec.clusterRef == oldSelf.value().spec.clusterRef)"
     served: true
     storage: false
     subresources:

@@ -49,7 +49,8 @@ pub async fn keeps_its_token_and_moves_its_proxy(run: &TestRun) -> Result<()> {
     settle(run, &[]).await?;
     ensure!(pods_and_machines(run).await? == before, "a pod or a Machine was replaced");
     ensure!(proxy_keys(run, &demo).await? == ["default"], "the upgrade has moved the proxy");
-    ensure!(run.get(REQUEST, TOKEN).await?["spec"]["expiry"] == "0s", "the stored request expires");
+    ensure!(run.get(REQUEST, TOKEN).await?["status"]["expiresAt"] == "never", "the stored request expires");
+    run.patch(REQUEST, TOKEN, json!({"spec": {"expiry": "0s"}})).await?;
     ensure!(stored_token(run).await? == token, "the request has another token");
     joining::joins(run, &fleet, TEAM, &token).await?;
 

@@ -105,7 +105,10 @@ impl Shop {
         run.log("the worker has followed the migration, and its pods never stopped");
         self.pool.hosts[0].exec(&format!("iptables -t nat -D {rule}")).await?;
         hibernate(false).await?;
-        run.delete(CLUSTER, NEW).await
+        run.delete(CLUSTER, NEW).await?;
+        // Back at the original, the kubelet would wait for the higher resource versions of the restored data.
+        hosted_ready(run, SHOP, 1, 3).await?;
+        self.pool.hosts[0].exec("systemctl restart k0sworker").await.map(drop)
     }
 
     async fn runs_a_new_pod(&self, cluster: &Witness) -> Result<()> {
