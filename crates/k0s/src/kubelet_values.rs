@@ -22,13 +22,12 @@ const DURATIONS: &str = "authentication-token-webhook-cache-ttl authorization-we
     streaming-connection-idle-timeout sync-frequency volume-stats-agg-period";
 const MAPS: &str = "cpu-manager-policy-options eviction-minimum-reclaim eviction-soft-grace-period kube-reserved qos-reserved \
     system-reserved topology-manager-policy-options";
-const CHOICES: [(&str, &[&str]); 8] = [
+const CHOICES: [(&str, &[&str]); 7] = [
     ("authorization-mode", &["AlwaysAllow", "Webhook"]),
-    ("cgroup-driver", &["cgroupfs", "systemd"]),
     ("cpu-manager-policy", &["none", "static"]),
     ("hairpin-mode", &["promiscuous-bridge", "hairpin-veth", "none"]),
     ("logging-format", &["text", "json"]),
-    ("memory-manager-policy", &["None", "Static"]),
+    ("memory-manager-policy", &["None", "Static", "BestEffort"]),
     ("topology-manager-policy", &["none", "best-effort", "restricted", "single-numa-node"]),
     ("topology-manager-scope", &["container", "pod"]),
 ];

@@ -1,6 +1,7 @@
 //! How Machines differ from the spec. What a Machine has no readable record of counts as equal (I-9).
 
 use api::K0sConfigSpec;
+use api::records::JOINED_AT;
 use cluster_api::names::{
     ANNOTATION_CERTIFICATES_EXPIRY, ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME,
 };
@@ -10,6 +11,7 @@ use kube::ResourceExt;
 use membership::Storage;
 use serde_json::json;
 
+use crate::model::adoption::ADOPTED;
 use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
 use crate::model::{Observed, OwnMachine, annotations, kept};
 use crate::rules::{
@@ -164,7 +166,10 @@ pub fn rollout_times(observed: &Observed, machine: &OwnMachine) -> Vec<(Timestam
 /// it would replace moved Machines when the manager is upgraded.
 pub fn replaced_for_expiry(observed: &Observed, machine: &OwnMachine) -> Option<Timestamp> {
     let days = observed.object.spec.certificates_expiry_days()?;
-    certificates_expiry(machine)?.checked_sub(DAY.checked_mul(days)?).ok()
+    let due = certificates_expiry(machine)?.checked_sub(DAY.checked_mul(days)?).ok()?;
+    // An adoption replaces nothing at once.
+    let adopted = annotations::time(machine.object.annotations(), JOINED_AT).filter(|_| machine.has(ADOPTED));
+    adopted.and_then(|at| at.checked_add(DAY).ok()).max(Some(due))
 }
 
 /// k0s issues its certificates again at each start, so they expire no sooner than this.

@@ -236,3 +236,18 @@ fn i30_adopted_certificates_keep_their_age() {
     let events = format!("{:?}", plan(&observed).events);
     assert!(events.contains(&format!("of m0, m1 may expire as early as {expiry:.0}")), "{events}");
 }
+
+#[test]
+fn i30_old_certificates_replace_an_adopted_machine_only_after_the_report_and_a_day() {
+    let mut observed = hand_made();
+    edit(&mut observed, json!({"rollout": {"before": {"certificatesExpiryDays": 90}}}));
+    let expiry = observed.now + jiff::SignedDuration::from_hours(80 * 24);
+    set_host(&mut observed, 0, 0, |it| it.certificates_expiry = Some(expiry));
+    let adoption = plan(&observed);
+    assert!(format!("{:?}", adoption.events).contains("certificatesExpiryDays replaces it 90 days before"));
+    patch_machines(&mut observed, &adoption.effects);
+    let outdated = |it: &Observed| it.facts().machines.iter().filter(|it| it.outdated).count();
+    assert_eq!(outdated(&observed), 0);
+    observed.now += jiff::SignedDuration::from_hours(25);
+    assert_eq!(outdated(&observed), 1);
+}

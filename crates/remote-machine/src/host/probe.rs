@@ -119,7 +119,8 @@ async fn installation(
             let text = ask(shell, READ, &format!("{}/pki/{public}", facts.data_dir())).await?;
             found.keys.extend(digest(text).map(|it| (suffix.to_owned(), it)));
         }
-        for name in ["server.crt", "etcd/server.crt"] {
+        // The server's certificate may be one of the user, which lasts longer than those of k0s.
+        for name in ["server.crt", "front-proxy-client.crt", "etcd/server.crt"] {
             let text = ask(shell, READ, &format!("{}/pki/{name}", facts.data_dir())).await?;
             let expiry = text.and_then(|it| pki::expiry(it.as_bytes()));
             found.certificates_expiry = found.certificates_expiry.into_iter().chain(expiry).min();

@@ -95,6 +95,12 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
         parts.push("its host was not inspected, so new controllers may lack its flags and configuration; put those into spec.k0sConfigSpec, with --enable-dynamic-config=false unless it has dynamic configuration".to_owned());
         return parts.join("; ");
     };
+    if let Some(expiry) = found.certificates_expiry.filter(|_| !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)) {
+        let then = spec.certificates_expiry_days().map_or_default(|days| {
+            format!(", and certificatesExpiryDays replaces it {days} days before that, at the earliest a day after the adoption")
+        });
+        parts.push(format!("its certificates expire at {expiry:.0}{then}"));
+    }
     if !found.stacks.is_empty() {
         parts.push(format!("it has your own manifest folders {}", found.stacks.join(", ")));
     }
