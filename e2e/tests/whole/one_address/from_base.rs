@@ -52,10 +52,11 @@ pub async fn keeps_its_token_and_moves_its_proxy(run: &TestRun) -> Result<()> {
     ensure!(run.get(REQUEST, TOKEN).await?["status"]["expiresAt"] == "never", "the stored request expires");
     run.patch(REQUEST, TOKEN, json!({"spec": {"expiry": "0s"}})).await?;
     ensure!(stored_token(run).await? == token, "the request has another token");
-    joining::joins(run, &fleet, TEAM, &token).await?;
 
     the_next_rollout_moves_the_proxy_without_an_outage(run, &demo).await?;
     an_editor_of_default_neither_reads_the_key_nor_removes_the_proxy(run, &demo).await?;
+    // It comes last, because k0s replaces CoreDNS for a second Node, whose pods the first host cannot reach.
+    joining::joins(run, &fleet, TEAM, &token).await?;
     demo.delete(&run.bed.cluster)?;
     fleet.stop().await
 }
@@ -93,7 +94,7 @@ async fn the_next_rollout_moves_the_proxy_without_an_outage(run: &TestRun, demo:
         "(while :; do {{ {ask} || {ask}; }} && echo answered || echo lost; sleep 0.2; done >/tmp/requests 2>&1 &)"
     );
     kubectl(&path, &["exec", "curl", "--", "sh", "-c", &script]).await?;
-    let after = format!("{:.0}", jiff::Timestamp::now());
+    let after = format!("{:.0}", reconcile::clock::now());
     run.patch(HOSTED_CONTROL_PLANE, TEAM, json!({"spec": {"rollout": {"after": after}}})).await?;
     eventually("the key of the proxy is only in kube-system", || async {
         Ok(proxy_keys(run, demo).await? == ["kube-system"])

@@ -69,6 +69,9 @@ pub fn manifest(wanted: &Wanted<'_>, routing: &Routing<'_>, pair: &PemPair, ca: 
                 "clusterIP": address,
                 "selector": {"app": NAME},
                 "internalTrafficPolicy": "Local",
+                // A pod and its successor have the address of their node. kube-proxy keeps only one endpoint for an address,
+                // so it would drop all requests while that one is not Ready.
+                "publishNotReadyAddresses": true,
                 "ports": [{"name": "https", "port": 443, "protocol": "TCP", "targetPort": PORT}],
             },
         }),
