@@ -3,7 +3,8 @@
 //!
 //! Promises: a component counts as failing only after it has stayed down or exited repeatedly while its API server and
 //! database worked (H-105). Only a regression is taken back or halts a rollout (H-106). At rest the management cluster gets no
-//! request, and no cluster waits for another.
+//! request, and no cluster waits for another. The only object that it changes in a workload cluster is the registration of
+//! the metrics API (H-171).
 //!
 //! Does not know how replicas are replaced, or how a configuration is applied. Only [`Monitors`] has clients and a clock.
 

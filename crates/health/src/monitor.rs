@@ -2,6 +2,7 @@
 
 mod add_ons;
 mod konnectivity;
+mod metrics_api;
 mod questions;
 mod round;
 
@@ -36,6 +37,8 @@ pub struct Subject {
     pub config: String,
     /// Whether konnectivity is enabled.
     pub has_konnectivity: bool,
+    /// The metrics API of k0s is withheld while nothing can serve it.
+    pub guards_metrics_api: bool,
     /// Somebody may be adding Nodes.
     pub expects_nodes: bool,
     /// Host and port of the published address, unless the user does not want it checked.
@@ -111,6 +114,7 @@ impl Monitors {
         let checks = self.workloads.checks();
         subject.components.retain(|_| checks.components);
         subject.has_konnectivity &= checks.components;
+        subject.guards_metrics_api &= checks.components;
         subject.endpoint.take_if(|_| !checks.endpoints);
         subject.replicas.shrink_to_fit();
         let subject = Arc::new(subject);
@@ -156,6 +160,7 @@ impl Monitors {
                 tokio::select! {
                     () = clock::sleep(to_whole_second(pause, clock::now())) => {}
                     () = shared.changed.notified() => {}
+                    never = Box::pin(checker.metrics_api.between_rounds()) => match never {},
                 }
                 let has_changed;
                 (pause, has_changed) = Box::pin(checker.round(&shared.state)).await;
@@ -257,6 +262,7 @@ fn h_107_a_check_from_the_time_of_a_reconcile_is_repeated_for_what_that_has_chan
             components: Vec::new(),
             config: config.to_owned(),
             has_konnectivity: true,
+            guards_metrics_api: false,
             expects_nodes: false,
             endpoint: None,
             is_cut_off: false,

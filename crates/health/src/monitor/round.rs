@@ -10,7 +10,7 @@ use kube::Client;
 use reconcile::{Key, clock};
 use workload::{Access, Handshake, Way, WorkloadClusters};
 
-use super::{Lapse, Replica, State, Subject, add_ons, konnectivity, lock, questions};
+use super::{Lapse, Replica, State, Subject, add_ons, konnectivity, lock, metrics_api, questions};
 use crate::history::{OFTEN, SELDOM};
 use crate::{ANY_REPLICA, Acceptance, Answer, Contact, Findings};
 
@@ -27,12 +27,22 @@ pub(super) struct Checker {
     konnectivity: Lapse,
     add_ons: Lapse,
     endpoint: Lapse,
+    pub metrics_api: metrics_api::Guard,
 }
 
 impl Checker {
     pub fn new(workloads: WorkloadClusters) -> Self {
-        let (nodes, konnectivity, add_ons, endpoint) = Default::default();
-        Self { workloads, access: None, ways: BTreeMap::new(), nodes, konnectivity, add_ons, endpoint }
+        let (nodes, konnectivity, add_ons, endpoint, metrics_api) = Default::default();
+        Self {
+            workloads,
+            access: None,
+            ways: BTreeMap::new(),
+            nodes,
+            konnectivity,
+            add_ons,
+            endpoint,
+            metrics_api,
+        }
     }
 
     /// This sends a request only if the kubeconfig has changed.
@@ -57,6 +67,9 @@ impl Checker {
             let is_awaited = history.pause(now) == OFTEN && now.duration_since(changed) < SELDOM * 2;
             if others.acceptance != Some(Acceptance::Applied) && !subject.config.is_empty() && is_awaited {
                 others.acceptance = questions::acceptance(&client).await.or(others.acceptance);
+            }
+            if subject.guards_metrics_api {
+                self.metrics_api.check(&client, (history.pause(now) == OFTEN).then_some(changed), now).await;
             }
             self.try_konnectivity(&subject, client.clone(), (now, changed), &mut others).await;
             self.try_add_ons(&subject, &client, (now, changed), &mut others).await;
@@ -92,7 +105,7 @@ impl Checker {
 
     /// The answers, and a client that has got one.
     async fn ask_replicas(&mut self, subject: &Subject) -> (BTreeMap<String, Answer>, Option<Client>) {
-        if subject.components.is_empty() && !subject.has_konnectivity {
+        if subject.components.is_empty() && !subject.has_konnectivity && !subject.guards_metrics_api {
             return Default::default();
         }
         let direct = join_all(subject.replicas.iter().map(|replica| self.ask_replica(replica))).await;

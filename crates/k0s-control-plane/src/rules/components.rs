@@ -46,6 +46,7 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
         components: if is_known { Component::probed(&words, &config) } else { Vec::new() },
         config: config_digest,
         has_konnectivity: is_known && !is_single && !k0s::is_disabled(&words, "konnectivity-server"),
+        guards_metrics_api: false,
         expects_nodes: true,
         endpoint: endpoint
             .and_then(|it| Some((it.host.trim_matches(['[', ']']).to_owned(), it.port.try_into().ok()?))),

@@ -51,6 +51,7 @@ impl Reader<'_> {
             components: Component::probed(&wanted.flags, &wanted.config),
             config: seen.known_config().filter(|_| is_dynamic).map_or_default(|known| known.digest),
             has_konnectivity: !k0s::is_disabled(&wanted.flags, "konnectivity-server"),
+            guards_metrics_api: !k0s::is_disabled(&wanted.flags, "metrics-server"),
             expects_nodes: has_control_plane(&reconcile.object)
                 || !requests_for(hosted, &seen.origin.uid).is_empty(),
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
