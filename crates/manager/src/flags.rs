@@ -150,7 +150,8 @@ pub struct Flags {
     #[arg(long, env = "K0SMOTRON_IMAGE_REGISTRY", default_value = "")]
     pub image_registry: String,
     /// Repository of k0s images with unpacked binaries, which the pods on a node share. New hosted control planes with
-    /// k0s 1.36 or later use it unless they set `spec.image`; existing ones keep their image.
+    /// k0s 1.36 or later use it unless they set `spec.image`; existing ones keep their image. If a tag cannot be pulled, the
+    /// official image takes its place.
     #[arg(long, env = "K0SMOTRON_UNPACKED_K0S_IMAGE", default_value = "", value_parser = repository)]
     pub unpacked_k0s_image: String,
     /// DNS domain of the management cluster.

@@ -895,6 +895,12 @@ reasons! {
             remedy: "Check BackupReady before you delete a cluster. With Deletion in spec.backup.before, a \
                      deletion waits however often its Snapshot fails.",
         }
+        OFFICIAL_IMAGE "OfficialImage" {
+            meaning: "The image with shared binaries cannot be pulled for this version of k0s.",
+            next: "The cluster takes the official image, which needs more memory, and tries the other one again with \
+                   its next version.",
+            remedy: "Publish the image for each version that you run; see docs/shared-binaries.md.",
+        }
         CAS_REPLACED "CAsReplaced" {
             meaning: "The cluster has new CAs, as the annotation k0smotron.io/replace-cas asks.",
             next: "The old kubeconfigs and tokens are refused.",
@@ -1072,3 +1078,6 @@ reasons! {
         }
     }
 }
+
+/// Ends the message about an image that cannot be pulled, if the manager helps itself. The plugin then goes on waiting.
+pub const OFFICIAL_IMAGE_FOLLOWS: &str = "the cluster takes the official image instead";

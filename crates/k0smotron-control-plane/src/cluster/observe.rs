@@ -143,7 +143,10 @@ impl Reader<'_> {
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
         self.read_health(seen);
-        seen.placement.image_check.refusal = self.try_image_check(seen).await;
+        if self.try_image_check(seen).await.is_some() {
+            seen.placement.image_check.needs_requests = true;
+            seen.placement.image_check.refusal = self.try_image_check(seen).await;
+        }
         self.keep_address_of_held_back_pods(seen).await?;
         self.try_routes(seen).await?;
         self.find_forbidden_hosts(seen);

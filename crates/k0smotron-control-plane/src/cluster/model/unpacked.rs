@@ -3,13 +3,15 @@
 use api::{HostedControlPlaneSpec, Image};
 use k0s::Version;
 
-use super::facts::{PodFact, Seen};
 use super::labels::Origin;
 use super::wanted::{Operator, Running};
 
 /// Annotation of a Cluster: the repository that was chosen when it was new. Unlike the StatefulSet, it is in every backup
 /// and travels with a move.
 pub const UNPACKED_IMAGE: &str = "k0smotron.io/unpacked-k0s-image";
+
+/// Annotation of a Cluster: the last image of that repository that could not be pulled. The official one takes its place.
+pub const MISSING_IMAGE: &str = "k0smotron.io/missing-k0s-image";
 
 /// Earlier versions have their binaries at offsets that only k0s itself knows, so `images/k0s` cannot unpack them.
 fn can_be_unpacked(version: &Version) -> bool {
@@ -36,19 +38,19 @@ pub fn newly_chosen<'a>(
     operator.unpacked_k0s_image.as_deref().filter(|_| is_open && can_be_unpacked(version))
 }
 
-/// The repository of a cluster without `spec.image`; `None` means the default one.
-pub fn repository<'a>(chosen: Option<&'a str>, runs: Option<&'a str>, version: &Version) -> Option<&'a str> {
-    runs.or(chosen).filter(|name| Some(*name) != chosen || can_be_unpacked(version))
-}
-
-/// What to append to the problem of a pod that cannot pull such an image. The kubelet names the image, but users did not
-/// choose it.
-pub fn remedy(origin: &Origin, pods: &[Seen<PodFact>]) -> &'static str {
-    let is_unpacked = |pod: &PodFact| origin.unpacked_image() == Some(Image::of(&pod.image).name);
-    if pods.iter().any(|pod| pod.fact.lacks_image() && is_unpacked(&pod.fact)) {
-        "; the manager's --unpacked-k0s-image chose this repository: publish the tag there, or set spec.image (with \
-         Cluster API, that of the K0smotronControlPlane) to docker.io/k0sproject/k0s or another mirror of the official image"
-    } else {
-        ""
-    }
+/// The repository of a cluster without `spec.image`; `None` means the official one, whose name is `official`.
+pub fn repository<'a>(
+    origin: &Origin,
+    spec: &HostedControlPlaneSpec,
+    (chosen, official): (Option<&'a str>, &str),
+    runs: Option<Image<'a>>,
+    (tag, version): (&str, &Version),
+) -> Option<&'a str> {
+    // Only the chosen image is known to have the launcher.
+    let missing = origin.annotations.get(MISSING_IMAGE).filter(|_| !spec.is_restricted());
+    // Pods restart for another version anyway, and that one may have been published.
+    let returns = missing.is_some() && runs.is_some_and(|it| it.name == official && it.tag != Some(tag));
+    let name = chosen.filter(|_| returns || spec.is_restricted()).or(runs.map(|it| it.name)).or(chosen)?;
+    let is_usable = can_be_unpacked(version) && missing != Some(&format!("{name}:{tag}"));
+    (Some(name) != chosen || is_usable).then_some(name)
 }

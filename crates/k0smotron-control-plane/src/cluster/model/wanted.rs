@@ -166,16 +166,15 @@ impl<'a> Wanted<'a> {
         if running.is_new && newly_chosen.is_some() {
             origin.tune_by_default();
         }
-        let runs = running.image.map(|image| Image::of(image).name);
         let or_default =
             |own: Option<&str>, default: &str| own.map_or_else(|| operator.image(default), str::to_owned);
         let chosen = origin.unpacked_image().or(newly_chosen);
-        // Only that image is known to have the launcher.
-        let runs = chosen.filter(|_| spec.is_restricted()).or(runs);
-        let repository = unpacked::repository(chosen, runs, &version);
-        let name = or_default(repository, K0S_IMAGE);
-        let mut image = spec.own_image().map_or(Image { name: &name, tag: None, digest: None }, Image::of);
+        let (official, runs) = (operator.image(K0S_IMAGE), running.image.map(Image::of));
+        let repository = unpacked::repository(&origin, spec, (chosen, &official), runs, (&tag, &version));
+        let name = repository.unwrap_or(&official);
+        let mut image = spec.own_image().map_or(Image { name, tag: None, digest: None }, Image::of);
         image.tag.get_or_insert(&tag);
+        let image = image.to_string();
         let routing = spec.routing();
         errors.extend(routing.and_then(|routing| routing.version_error(&version)));
         // It would point the Service `kubernetes` at the gateway instead of the proxy on each worker.
@@ -213,7 +212,7 @@ impl<'a> Wanted<'a> {
             names,
             spec,
             version,
-            image: image.to_string(),
+            image,
             image_to_record: newly_chosen.map(str::to_owned),
             etcd_image: or_default(spec.own_etcd_image().or(running.etcd_image), ETCD_IMAGE),
             proxy_image,

@@ -15,12 +15,24 @@ use crate::cluster::model::wanted::Wanted;
 const OF_TEMPLATE: [&str; 5] =
     ["imagePullSecrets", "serviceAccountName", "securityContext", "runtimeClassName", "priorityClassName"];
 
+/// A quota may demand them.
+fn limits() -> Value {
+    json!({"cpu": "100m", "memory": "64Mi"})
+}
+
+/// The same pod for a namespace whose LimitRange or policy demands requests.
+pub fn with_requests(mut pod: DynamicObject) -> DynamicObject {
+    pod.data["spec"]["containers"][0]["resources"]["requests"] = limits();
+    pod
+}
+
 /// The pod for this template. Its name follows from what it tries, so the result for another image never counts. It runs on
 /// the node of the serving pod, which may have an older image under the same tag, and then has the new one at the restart.
 pub fn pod(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<&str>) -> DynamicObject {
     let main = main_container(&template["spec"]);
     let script = if wanted.spec.is_restricted() { &format!("exec {LAUNCHER} true") } else { "true" };
-    let resources = json!({"cpu": "100m", "memory": "64Mi"});
+    // The node may have no CPU left to request. Without any requests, the limits would count as such.
+    let resources = json!({"requests": {"cpu": "0", "memory": "0"}, "limits": limits()});
     let mut spec = json!({
         "restartPolicy": "Never",
         "automountServiceAccountToken": false,
@@ -32,8 +44,7 @@ pub fn pod(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<&
             "securityContext": main["securityContext"],
             "command": ["/bin/sh", "-c", script],
             "terminationMessagePolicy": FROM_LOG,
-            // A quota may demand limits.
-            "resources": {"requests": resources, "limits": resources},
+            "resources": resources,
         }],
     });
     for field in OF_TEMPLATE {

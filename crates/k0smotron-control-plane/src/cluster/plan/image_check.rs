@@ -1,14 +1,17 @@
-//! The pod that tries a new image. It comes and goes along with other steps.
+//! The pod that tries a new image, and the record of a missing one. They come and go along with other steps.
 
 use std::time::Duration;
 
+use api::reasons::cluster::events;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Event, Next};
+use serde_json::json;
 
-use super::{ClusterPlan, disrupt, until};
+use super::{ClusterPlan, annotate_cluster, disrupt, until};
 use crate::cluster::decide::Step;
+use crate::cluster::model::unpacked::MISSING_IMAGE;
 use crate::cluster::rules::permits::Disruption;
-use crate::cluster::rules::pods::image_check::{ImageCheck, State};
+use crate::cluster::rules::pods::image_check::{self, ImageCheck, State};
 use crate::cluster::situation::Situation;
 
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
@@ -16,7 +19,17 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
     if plan.disruptive || matches!(step, Step::Refuse(..)) {
         return;
     }
-    let name = check.map(|check| check.pod.name_any());
+    if image_check::is_missing(seen, &situation.wanted) {
+        let image = &situation.wanted.image;
+        plan.independent.push(annotate_cluster(seen, &json!({MISSING_IMAGE: image})));
+        let message = format!(
+            "{image} cannot be pulled, so the cluster takes the official image, which needs more memory; publish the image \
+             of your next version there, as `hack/install --k0s-images VERSION` does"
+        );
+        plan.events.push(Event::normal(events::OFFICIAL_IMAGE, message));
+    }
+    let is_spent = |check: &&ImageCheck| matches!(check.state, State::TurnedAway(_, at) if at <= seen.now);
+    let name = check.filter(|it| !is_spent(it)).map(|check| check.pod.name_any());
     let pods = seen.placement.image_check.pods.iter();
     let needless = pods.filter(|pod| !pod.deleting && Some(&pod.name) != name.as_ref());
     if let Ok(permit) = situation.permit(Disruption::ScaleDown) {
@@ -24,7 +37,9 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
     }
     match check {
         Some(ImageCheck { pod, state: State::Due }) => plan.independent.push(Effect::create(pod.clone())),
-        Some(ImageCheck { state: State::Running(end), .. }) => {
+        Some(ImageCheck { state: State::Running(end) | State::TurnedAway(_, end), .. })
+            if seen.now < *end =>
+        {
             plan.next = plan.next.or_sooner(until(seen, *end));
         }
         // Quotas and policies are not watched.

@@ -301,7 +301,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         && let Some(message) = check.hold()
     {
         let reason = match check.state {
-            State::Failed(_) => up_to_date::ROLLOUT_STALLED,
+            State::Failed(_) | State::TurnedAway(..) => up_to_date::ROLLOUT_STALLED,
             _ => up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE,
         };
         return Condition::new(up_to_date::TYPE, false, reason, message);

@@ -8,6 +8,7 @@ use super::settled::{condition, later, settled};
 use super::world::{effects, kind, named, reconciled, running, wanted, with_spec};
 use crate::cluster::model::facts;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::storage::claims;
 
@@ -174,4 +175,50 @@ fn h141_a_new_cluster_gets_the_same_remedies() {
         let message = condition(&plan(&seen), "ControlPlaneFunctional").message.clone();
         assert!(message.contains(remedy) && !message.contains("docker.io"), "{message}");
     }
+}
+
+#[test]
+fn h172_an_upgrade_without_its_tag_takes_the_official_image_and_ends_no_pod_before() {
+    for storage in [SQLITE, ETCD] {
+        let mut seen = asked_for(storage, "version: v1.36.4+k0s.0");
+        seen.origin.annotations.insert(UNPACKED_IMAGE.into(), "own/k0s".into());
+        let seen = reported(seen, &waiting("ErrImagePull"));
+        assert!(stays(&seen) && up_to_date(&seen).0 != "RolloutStalled");
+        let seen = reconciled(seen);
+        let mistyped = reported(seen.clone(), &waiting("ErrImagePull"));
+        assert!(stays(&mistyped) && up_to_date(&mistyped).0 == "RolloutStalled");
+        let image = reconciled(reported(seen, &ended(0))).control_plane.unwrap().fact.image().unwrap();
+        assert_eq!(image, "quay.io/k0sproject/k0s:v1.36.4-k0s.0");
+    }
+}
+
+#[test]
+fn h142_the_pod_requests_nothing_unless_a_policy_demands_it() {
+    let mut seen = asked_for(SQLITE, SWITCH);
+    let lean = created(&seen).unwrap();
+    seen.placement.image_check.needs_requests = true;
+    let other = created(&seen).unwrap();
+    assert_eq!(lean.metadata.name, other.metadata.name);
+    let cpu =
+        [lean, other].map(|pod| pod.data["spec"]["containers"][0]["resources"]["requests"]["cpu"].clone());
+    assert_eq!(cpu, ["0", "100m"]);
+}
+
+#[test]
+fn h142_a_full_node_is_named_and_tried_again() {
+    let turned_away = |change| {
+        let mut seen = asked_for(SQLITE, change);
+        let mut pod = created(&seen).unwrap();
+        pod.data["status"] = json!({"phase": "Failed", "reason": "OutOfpods", "message": "Pod was rejected"});
+        let mut pod = named(&seen, &pod.metadata.name.clone().unwrap(), facts::pod(pod).unwrap());
+        pod.created = Some(seen.now);
+        seen.placement.image_check.pods = vec![pod];
+        seen
+    };
+    let seen = turned_away(SWITCH);
+    let removal = format!("delete Pod {}", seen.placement.image_check.pods[0].name);
+    assert!(stays(&seen) && up_to_date(&seen).1.contains("OutOfpods: Pod was rejected; make room"));
+    assert!(!effects(&plan(&seen)).contains(&removal));
+    assert!(effects(&plan(&later(seen, 31))).contains(&removal));
+    assert!(!stays(&turned_away(UPDATE)), "a cluster that can be rolled back does not wait");
 }

@@ -1,9 +1,12 @@
 //! Which clusters get the image with unpacked binaries (H-95).
 
+use serde_json::json;
+
 use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
+use crate::cluster::model::facts;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::unpacked::UNPACKED_IMAGE;
+use crate::cluster::model::unpacked::{MISSING_IMAGE, UNPACKED_IMAGE};
 use crate::cluster::plan::plan;
 
 const UNPACKED: &str = "example.com:5000/unpacked";
@@ -99,20 +102,75 @@ fn a_rollback_to_a_version_that_cannot_be_unpacked_gets_the_official_image() {
     assert_eq!(image(&seen), format!("{OFFICIAL}:v1.35.7-k0s.0"));
 }
 
+fn without_image(mut seen: Observed, at: usize) -> Observed {
+    let pod = &mut seen.pods[at].fact;
+    (pod.ready_since, pod.running_since) = (None, None);
+    pod.problem = Some("ErrImagePull: dial tcp 127.0.0.1:443: connection refused".into());
+    seen
+}
+
 #[test]
-fn a_tag_that_was_never_published_is_explained_and_the_remedy_works() {
-    let without_image = |mut seen: Observed| {
-        seen.pods[0].fact.ready_since = None;
-        seen.pods[0].fact.problem = Some("ImagePullBackOff: not found".into());
-        seen
-    };
-    let seen = without_image(started(new(SQLITE)));
-    for type_ in ["ControlPlaneFunctional", "ControlPlaneUpToDate"] {
-        let message = |seen: &Observed| condition(&plan(seen), type_).message.clone();
-        let explained = message(&seen);
-        assert!(explained.contains("not found; the manager's --unpacked-k0s-image"), "{explained}");
-        assert!(message(&without_image(settled(SQLITE))).ends_with("not found"));
+fn h172_a_missing_image_gives_way_to_the_official_one_until_the_next_version() {
+    let mut seen = without_image(started(new(SQLITE)), 0);
+    seen.status.version = None;
+    seen.operator.image_registry = Some("mirror".into());
+    let first = plan(&seen);
+    assert!(
+        condition(&first, "ControlPlaneFunctional").message.ends_with("takes the official image instead")
+    );
+    assert!(first.events.iter().any(|it| it.message.contains("--k0s-images")), "{:?}", first.events);
+    let seen = started(reconciled(reconciled(seen)));
+    assert_eq!(image(&seen), "mirror/k0sproject/k0s:v1.36.3-k0s.2");
+    assert_eq!(plan(&seen).step, "Settled");
+    let next = "version: v1.36.4+k0s.0\nstorage: {type: kine}\npersistence: {type: emptyDir}";
+    assert_eq!(image(&changed(seen, next)), format!("{UNPACKED}:v1.36.4-k0s.0"));
+}
+
+#[test]
+fn h172_no_running_pod_restarts_for_that_and_a_users_image_is_never_replaced() {
+    let mut shared = started(started(new("version: v1.36.3+k0s.2\nreplicas: 2")));
+    shared.pods[0].fact.running_since = Some(shared.now);
+    let own = started(new(&format!("{SQLITE}\nimage: {UNPACKED}")));
+    let restricted = started(new(&format!("{SQLITE}\npodSecurity: Restricted")));
+    for seen in [(&shared, 1), (&own, 0), (&restricted, 0)]
+        .into_iter()
+        .map(|(seen, at)| without_image(seen.clone(), at))
+    {
+        assert!(image(&reconciled(reconciled(seen))).starts_with(UNPACKED));
     }
-    let seen = changed(seen, &format!("{SQLITE}\nimage: docker.io/k0sproject/k0s"));
-    assert_eq!(image(&seen), "docker.io/k0sproject/k0s:v1.36.3-k0s.2");
+}
+
+#[test]
+fn h172_an_image_that_has_served_outlasts_an_outage_of_its_registry() {
+    let mut seen = without_image(started(new(SQLITE)), 0);
+    seen.status.version = Some("v1.36.3+k0s.2".into());
+    assert!(!effects(&plan(&seen)).iter().any(|it| it.contains(MISSING_IMAGE)));
+}
+
+#[test]
+fn h172_an_upgrade_without_a_trial_takes_the_official_image_and_is_not_rolled_back() {
+    for storage in ["storage: {type: kine}\npersistence: {type: emptyDir}", "replicas: 1"] {
+        let mut seen = started(started(new(&format!("version: v1.36.3+k0s.2\n{storage}"))));
+        seen.status.version = Some("v1.36.3+k0s.2".into());
+        let mut seen =
+            without_image(running(changed(seen, &format!("version: v1.36.4+k0s.0\n{storage}"))), 0);
+        assert_eq!(seen.pods[0].fact.image, format!("{UNPACKED}:v1.36.4-k0s.0"));
+        for _ in 0..3 {
+            seen = reconciled(seen);
+        }
+        assert_eq!(image(&seen), format!("{OFFICIAL}:v1.36.4-k0s.0"), "{storage}");
+    }
+}
+
+#[test]
+fn h172_the_audit_sidecar_pulls_the_same_image_first() {
+    let lacks = |image: &str| {
+        let waiting =
+            json!({"name": "audit", "image": image, "state": {"waiting": {"reason": "ErrImagePull"}}});
+        let pod = json!({
+            "spec": {"containers": [{"name": "controller", "image": "k0s:1"}]}, "status": {"initContainerStatuses": [waiting]},
+        });
+        facts::pod(serde_json::from_value(pod).unwrap()).unwrap().lacks_own_image()
+    };
+    assert!(lacks("k0s:1") && !lacks("proxy:1"));
 }

@@ -51,10 +51,17 @@ impl PodFact {
 
     /// Whether an image cannot be pulled. The kubelet reports the second reason between two attempts.
     pub fn lacks_image(&self) -> bool {
-        const REASONS: [&str; 4] =
-            ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
-        let problem = self.problem.as_deref().unwrap_or_default();
-        REASONS.iter().any(|reason| problem.starts_with(reason))
+        self.problem.as_deref().is_some_and(is_about_image)
+    }
+
+    /// Whether that is the image of k0s or etcd, and not that of another container.
+    pub(crate) fn lacks_own_image(&self) -> bool {
+        self.lacks_image() && self.problem.as_ref().is_some_and(|it| !it.contains(" (container "))
+    }
+
+    /// What the kubelet lacks for it, such as `OutOfcpu` or `OutOfpods`. The scheduler would not have sent it there.
+    pub(crate) fn rejection(&self) -> Option<&str> {
+        self.problem.as_deref().filter(|it| it.starts_with(OUT_OF))
     }
 
     /// Whether the scheduler finds no node for it.
@@ -92,6 +99,7 @@ impl PodFact {
     }
 }
 
+const OUT_OF: &str = "OutOf";
 const ONE_SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 /// Reads a pod.
@@ -132,8 +140,9 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
         running_since: container.and_then(|container| time(&container["state"]["running"]["startedAt"])),
         problem: unscheduled
             .and_then(|why| why["message"].as_str().map(ToOwned::to_owned))
+            .or_else(|| describe(status).filter(|it| it.starts_with(OUT_OF)))
             .or_else(|| container.and_then(container_problem))
-            .or_else(|| problem_of_another_container(status)),
+            .or_else(|| problem_of_another_container(status, &main["image"])),
         last_failure: container
             .filter(|_| ready.is_none())
             .and_then(|it| describe(&it["lastState"]["terminated"])),
@@ -160,12 +169,20 @@ pub fn main_container(pod_spec: &Value) -> &Value {
     all.min_by_key(|one| is_sidecar(one["name"].as_str())).unwrap_or(&Value::Null)
 }
 
-/// Users can add containers, which keep the pod from being Ready, too.
-fn problem_of_another_container(status: &Value) -> Option<String> {
+fn is_about_image(problem: &str) -> bool {
+    const REASONS: [&str; 4] = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
+    REASONS.iter().any(|reason| problem.starts_with(reason))
+}
+
+/// Users can add containers, which keep the pod from being Ready, too. One that has the main `image` may pull it first.
+fn problem_of_another_container(status: &Value, image: &Value) -> Option<String> {
     let all =
         ["initContainerStatuses", "containerStatuses"].into_iter().filter_map(|list| status[list].as_array());
-    all.flatten()
-        .find_map(|one| Some(format!("{} (container {})", container_problem(one)?, one["name"].as_str()?)))
+    all.flatten().find_map(|one| {
+        let (problem, name) = (container_problem(one)?, one["name"].as_str()?);
+        let is_shared = image.is_string() && one["image"] == *image && is_about_image(&problem);
+        Some(if is_shared { problem } else { format!("{problem} (container {name})") })
+    })
 }
 
 /// Why a container does not run, as the kubelet reports it.

@@ -1,6 +1,6 @@
 //! A new image is tried before any pod ends for it (H-141, H-142).
 //!
-//! Users build the recommended image themselves, for each version, so it may lack a tag or the launcher. A database in the
+//! The recommended image is built for each version, so it may lack a tag or the launcher. A database in the
 //! pod allows no second replica that would show that, and a namespace that enforces `restricted` admits no rollback.
 
 use api::Image;
@@ -11,10 +11,13 @@ use kube::api::DynamicObject;
 use super::rollback;
 use crate::cluster::model::facts::{PodFact, Seen, main_container};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::unpacked;
+use crate::cluster::model::unpacked::MISSING_IMAGE;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{image_check, restricted};
+
+/// How long a pod stays that its node has turned away, before another one tries.
+const TRY_AGAIN: SignedDuration = SignedDuration::from_secs(30);
 
 /// The check that a new template needs.
 pub struct ImageCheck {
@@ -32,6 +35,8 @@ pub enum State {
     Running(Timestamp),
     /// Cause and remedy.
     Failed(String),
+    /// The node has no room for the pod, which is replaced at this time. The text has cause and remedy.
+    TurnedAway(String, Timestamp),
     /// It has passed, or cannot be made. The pod stays until the template is applied, which may wait for a Snapshot.
     Over,
 }
@@ -43,13 +48,16 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
     let image = main_container(&template.body["spec"])["image"].as_str()?;
     let switches = seen.spec.is_restricted() && !restricted::is_in(live);
     let is_untried = switches || live.fact.image().as_deref() != Some(image);
-    if !is_untried || !is_own_build(seen, image) {
+    // A mistyped version lacks the official image too.
+    let has_given_way = seen.origin.annotations.contains_key(MISSING_IMAGE);
+    if !is_untried || !(has_given_way || is_own_build(seen, image)) {
         return None;
     }
     let serving = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let node = serving.filter_map(|pod| pod.fact.node.as_deref()).min();
-    let pod = image_check::pod(wanted, &template.body, &live.fact, node);
     let facts = &seen.placement.image_check;
+    let pod = image_check::pod(wanted, &template.body, &live.fact, node);
+    let pod = if facts.needs_requests { image_check::with_requests(pod) } else { pod };
     // A check that has begun outlasts the serving pod, whose successor must still get the former template.
     let state = match (facts.pods.iter().find(|it| it.name == pod.name_any()), &facts.refusal) {
         (Some(found), _) => state_of(seen, found),
@@ -75,7 +83,17 @@ fn state_of(seen: &Observed, pod: &Seen<PodFact>) -> State {
     let retry = format!("; remove the cause, and delete pod {name} to try again");
     let patience = SignedDuration::from_secs(seen.spec.progress_deadline_seconds().into());
     let deadline = pod.created.unwrap_or(seen.now) + patience;
+    if let Some(why) = fact.rejection() {
+        let message = format!(
+            "no pod restarts, because the node has no room for the pod that tries the image {}: {why}; make room there, \
+             and the trial is repeated within a minute",
+            fact.image
+        );
+        let again = pod.created.unwrap_or(seen.now) + TRY_AGAIN;
+        return if seen.spec.is_restricted() { State::TurnedAway(message, again) } else { State::Over };
+    }
     let cause = match fact.cause().filter(|_| fact.lacks_image() || fact.has_exited()) {
+        Some(_) if gives_way(seen, fact) => return State::Running(seen.now + TRY_AGAIN),
         Some(cause) => format!("{cause}{}", remedy_of_own_build(seen, pod).unwrap_or(retry)),
         None if fact.last_attempt.is_some() => return State::Over,
         None if seen.now < deadline => return State::Running(deadline),
@@ -96,10 +114,28 @@ impl ImageCheck {
             State::Due | State::Running(_) => {
                 Some(format!("pod {} tries the new image before any pod restarts", self.pod.name_any()))
             }
-            State::Failed(message) => Some(message.clone()),
+            State::Failed(message) | State::TurnedAway(message, _) => Some(message.clone()),
             State::Over => None,
         }
     }
+}
+
+/// Whether this pod cannot pull the image that the manager has chosen, and the official one can take its place. That has no
+/// launcher, and no running pod restarts for it. An image that has served is not given up for an outage of its registry.
+pub fn gives_way(seen: &Observed, pod: &PodFact) -> bool {
+    let proven = || rollback::proven_image(seen, seen.control_plane.as_ref()?);
+    pod.lacks_own_image()
+        && proven().as_ref() != Some(&pod.image)
+        && seen.origin.unpacked_image() == Some(Image::of(&pod.image).name)
+        && seen.spec.own_image().is_none()
+        && !seen.spec.is_restricted()
+        && !seen.pods.iter().any(|it| it.fact.image == pod.image && it.fact.running_since.is_some())
+}
+
+/// Whether the wanted image gives way to the official one (H-172).
+pub fn is_missing(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+    let mut pods = seen.pods.iter().chain(&seen.placement.image_check.pods);
+    pods.any(|pod| pod.fact.image == wanted.image && gives_way(seen, &pod.fact))
 }
 
 /// What to append to the problem of a control plane pod, if its image is the cause.
@@ -117,12 +153,9 @@ fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
              under a new repository name, and set spec.image to that"
         ));
     }
-    // The official image, which that remedy offers, has no launcher.
-    let of_manager = unpacked::remedy(&seen.origin, std::slice::from_ref(pod));
-    if !of_manager.is_empty() && !seen.spec.is_restricted() {
-        return Some(of_manager.to_owned());
+    if gives_way(seen, &pod.fact) {
+        return Some(format!("; {}", api::reasons::cluster::OFFICIAL_IMAGE_FOLLOWS));
     }
-    let is_of_sidecar = pod.fact.cause()?.contains(" (container ");
-    (pod.fact.lacks_image() && !is_of_sidecar && is_own_build(seen, image))
+    (pod.fact.lacks_own_image() && is_own_build(seen, image))
         .then(|| format!("; build the recommended image for this version of k0s, and publish it as {image}"))
 }

@@ -17,11 +17,13 @@ use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret, main_c
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
+use crate::cluster::model::unpacked::MISSING_IMAGE;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::inputs;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
 use crate::cluster::rules::from_go::go_template;
+use crate::cluster::rules::pods::image_check;
 use crate::cluster::rules::{mode, permits::Set, rotation};
 
 /// Annotation: the template before this one, until a pod of this one has been Ready.
@@ -94,7 +96,9 @@ pub fn guard(seen: &Observed, which: Set, mut chosen: Template, held_back: bool)
     };
     let is_down =
         mode::is_down(seen) || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
-    let may_return = is_down && !next.is_new && !switch::bars_return(seen, &next.body, &good.body);
+    let gets_other_image = change.pods.iter().any(|pod| image_check::gives_way(seen, &pod.fact));
+    let may_return =
+        is_down && !next.is_new && !gets_other_image && !switch::bars_return(seen, &next.body, &good.body);
     if let Some(cause) = failure::of(seen, which, &good.body).filter(|_| may_return) {
         let LastGood { body, mut annotations } = good;
         let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
@@ -123,9 +127,14 @@ pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
 
 /// Whether the next template replaces an image that has never run and cannot be pulled.
 pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> bool {
-    seen.status.version.is_none()
-        && proven_image(seen, set).is_none()
-        && set.fact.image().as_deref() != image(next)
+    let (live, proven) = (set.fact.image(), proven_image(seen, set));
+    let is_missing = live.as_ref() == seen.origin.annotations.get(MISSING_IMAGE)
+        && proven != live
+        && !seen
+            .pods
+            .iter()
+            .any(|pod| Some(&pod.fact.image) == live.as_ref() && pod.fact.running_since.is_some());
+    (is_missing || (seen.status.version.is_none() && proven.is_none())) && live.as_deref() != image(next)
 }
 
 /// Whether the spec still asks for a template that was rolled back.
