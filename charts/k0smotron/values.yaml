@@ -15,7 +15,8 @@ imagePullSecrets: []
 images:
   # Replaces the registry of the default images of k0s and etcd, for new hosted control planes.
   registry: ""
-  # A repository of k0s images whose pods share their binaries, for new hosted control planes. It saves memory and disk.
+  # A repository of k0s images whose pods share their binaries, for new hosted control planes. If it is empty, a released chart
+  # uses the published images. '""' gives new control planes the official image.
   unpackedK0s: ""
 
 # With more than one, a PodDisruptionBudget is added, and the pods prefer different nodes. Only one of them leads.

@@ -77,16 +77,15 @@ fn default_tag() -> String {
 }
 
 #[test]
-fn h143_one_option_builds_delivers_and_configures_the_image_and_an_upgrade_keeps_it() {
+fn h143_the_image_is_built_delivered_and_configured_by_default_and_an_upgrade_keeps_it() {
     for method in ["hack/install", "hack/install --clusterctl"] {
         for (target, repository, delivery) in [
             ("", "localhost/k0smotron-k0s", "image.tar"),
             ("--registry example.com:5000/team/ours", "example.com:5000/team/ours-k0s", "docker push"),
         ] {
             let (checkout, install) = (Checkout::new(), format!("{method} {target}"));
-            assert_eq!(checkout.installs(&install), (Vec::new(), String::new()), "{install}");
             let image = format!("{repository}:{}", default_tag());
-            for command in [&format!("{install} --k0s-images"), &install] {
+            for command in [&install, &format!("{install} --k0s-images"), &install] {
                 assert_eq!(checkout.installs(command), (vec![image.clone()], repository.into()), "{command}");
                 let calls = checkout.read("calls");
                 let base = format!("K0S_IMAGE=quay.io/k0sproject/k0s:{}", default_tag());
@@ -97,6 +96,18 @@ fn h143_one_option_builds_delivers_and_configures_the_image_and_an_upgrade_keeps
             }
             assert_eq!(checkout.installs(&format!("{SETTING}= {install}")), (Vec::new(), String::new()));
         }
+    }
+}
+
+#[test]
+fn h143_an_image_that_nobody_has_asked_for_stops_no_installation() {
+    for command in [
+        "K0SMOTRON_OFFICIAL_K0S_IMAGE=mirror/v1.36.99 hack/install",
+        "hack/install --image example.com/manager:1",
+    ] {
+        let checkout = Checkout::new();
+        assert_eq!(checkout.installs(command).1, "", "{command}");
+        assert!(checkout.read("applied").contains("kind: Deployment"), "{command}");
     }
 }
 
@@ -125,7 +136,7 @@ fn h143_named_versions_get_the_tags_that_the_manager_asks_for() {
     for upgrade in ["hack/install", "hack/install --image example.com/manager:1"] {
         assert_eq!(checkout.installs(upgrade), (Vec::new(), "example.com/own".into()));
         assert!(
-            checkout.run(upgrade).1.contains(&format!("need the image example.com/own:{}", default_tag()))
+            checkout.run(upgrade).1.contains(&format!("try the image example.com/own:{}", default_tag()))
         );
     }
 }

@@ -130,6 +130,8 @@ impl Developer {
             ("DOCKER_HOST", "unix:///home/docker.sock"),
             ("K0SMOTRON_BUILDER_IMAGE", &self.builder.0),
             ("K0SMOTRON_OFFICIAL_K0S_IMAGE", OFFICIAL),
+            // No cluster could run with an image that is built from the substitute.
+            ("K0SMOTRON_UNPACKED_K0S_IMAGE", ""),
             ("SSL_CERT_FILE", "/home/ca.crt"),
             ("GOPROXY", &fs::read_to_string(self.home.join("go-proxy")).unwrap_or_default()),
             ("CLUSTERCTL_DISABLE_VERSIONCHECK", "true"),

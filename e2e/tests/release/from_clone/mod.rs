@@ -107,9 +107,9 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
 async fn sets_up_k0s_images(developer: &Developer, user: &User, install: &str) -> Result<()> {
     const REPOSITORY: &str = "localhost/k0smotron-k0s";
     let settings = "kubectl get deployments -n k0smotron -o jsonpath='{..containers[*].env}'";
-    for script in [&format!("{install} --k0s-images"), install] {
+    for _run in 0..2 {
         cluster_api::test_namespace_is_gone(&user.cluster).await?;
-        developer.runs(script)?;
+        developer.runs(&format!("env -u K0SMOTRON_UNPACKED_K0S_IMAGE {install}"))?;
         prints(developer, settings, REPOSITORY)?;
     }
     let images = user.cluster.images()?;
