@@ -22,7 +22,7 @@ use crate::output;
 
 /// An address that does not answer within this time counts as unreachable from here. kube-proxy learns of a new pod up to
 /// a second after it is Ready.
-const PATIENCE: Duration = Duration::from_secs(2);
+pub const PATIENCE: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
 /// The command `kubeconfig` without `--for`.

@@ -2,16 +2,22 @@
 
 use std::ffi::OsString;
 use std::process::ExitCode;
+use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
+use futures::FutureExt as _;
 use pki::Kubeconfig;
 use serde_json::Value;
+use tokio::task::JoinSet;
 
 use crate::find::{Target, find};
 use crate::management::Management;
 use crate::object::name;
 use crate::signals::Signals;
 use crate::{access, command, forward, output};
+
+/// For a cluster that has been running for a while. The direct way is worth this wait, because it is quicker afterwards.
+pub const HEAD_START: Duration = Duration::from_millis(150);
 
 #[derive(clap::Args)]
 pub struct Options {
@@ -28,12 +34,12 @@ pub struct Options {
 pub async fn run(management: &Management, options: &Options) -> Result<ExitCode> {
     let (found, name) = (find(management, &options.name).await?, &options.name.name);
     let kubeconfig = access::read(management, name, found.hosted.as_ref()).await?;
-    let kubeconfig = match &found.hosted {
-        Some(_) if options.port_forward => forwarded(management, name, &kubeconfig).await?,
-        Some(hosted) => from_here(management, hosted, &kubeconfig).await?,
+    let connection = match &found.hosted {
+        Some(_) if options.port_forward => Connection::forwarded(management, name, &kubeconfig).await?,
+        Some(hosted) => Connection::open(management, hosted, &kubeconfig, HEAD_START).await?,
         None => {
             anyhow::ensure!(!options.port_forward, "--port-forward needs a control plane that runs in pods");
-            kubeconfig
+            Connection::direct(kubeconfig)
         }
     };
     let mut command = options.command.clone();
@@ -42,23 +48,62 @@ pub async fn run(management: &Management, options: &Options) -> Result<ExitCode>
         command.push(shell.unwrap_or_else(|| "sh".into()));
         output::note(&format!("In this shell, kubectl uses cluster {name}. Leave it with `exit`."));
     }
-    command::run(&command, &kubeconfig, &mut Signals::listen()?).await
+    command::run(&command, &connection.kubeconfig, &mut Signals::listen()?).await
 }
 
-/// A kubeconfig of a hosted control plane that works as long as this process runs.
+/// A kubeconfig of a hosted control plane that works from here, as long as this value exists.
+pub struct Connection {
+    pub kubeconfig: Kubeconfig,
+    forward: Option<JoinSet<()>>,
+}
+
+impl Connection {
+    /// Forwards a port unless the API answers directly first, for which it gets a head start.
+    pub async fn open(
+        management: &Management,
+        hosted: &Value,
+        kubeconfig: &Kubeconfig,
+        head_start: Duration,
+    ) -> Result<Self> {
+        let direct = access::direct(kubeconfig, hosted).shared();
+        let forwarded = async {
+            tokio::time::sleep(head_start).await;
+            Self::forwarded(management, name(hosted), kubeconfig).await
+        };
+        let forwarded = tokio::select! {
+            Some(direct) = direct.clone() => return Ok(Self::direct(direct)),
+            forwarded = forwarded => forwarded,
+        };
+        match forwarded {
+            Err(error) => direct
+                .await
+                .map(Self::direct)
+                .ok_or_else(|| error.context(format!("{} does not answer from here", kubeconfig.server))),
+            works => works,
+        }
+    }
+
+    pub fn direct(kubeconfig: Kubeconfig) -> Self {
+        Self { kubeconfig, forward: None }
+    }
+
+    async fn forwarded(management: &Management, name: &str, kubeconfig: &Kubeconfig) -> Result<Self> {
+        let (address, task) = forward::start(management, name).await?;
+        Ok(Self { kubeconfig: access::at(kubeconfig, &address.to_string())?, forward: Some(task) })
+    }
+
+    pub fn is_direct(&self) -> bool {
+        self.forward.is_none()
+    }
+}
+
+/// A kubeconfig of a running hosted control plane that works until this process ends.
 pub async fn from_here(
     management: &Management,
     hosted: &Value,
     kubeconfig: &Kubeconfig,
 ) -> Result<Kubeconfig> {
-    match access::direct(kubeconfig, hosted).await {
-        Some(direct) => Ok(direct),
-        None => forwarded(management, name(hosted), kubeconfig)
-            .await
-            .with_context(|| format!("{} does not answer from here", kubeconfig.server)),
-    }
-}
-
-async fn forwarded(management: &Management, name: &str, kubeconfig: &Kubeconfig) -> Result<Kubeconfig> {
-    access::at(kubeconfig, &forward::start(management, name).await?.to_string())
+    let mut connection = Connection::open(management, hosted, kubeconfig, HEAD_START).await?;
+    connection.forward.iter_mut().for_each(JoinSet::detach_all);
+    Ok(connection.kubeconfig)
 }

@@ -11,7 +11,8 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::output;
-use file::Manifest;
+pub use file::Manifest;
+pub use objects::unknown_fields;
 
 #[derive(clap::Args)]
 pub struct Options {

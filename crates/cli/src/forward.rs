@@ -11,6 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
+use tokio::task::JoinSet;
 
 use crate::management::{Management, kind, refusal};
 use crate::object::{is_deleting, is_true, items, name, own_container, parts_of};
@@ -19,14 +20,15 @@ use crate::output;
 /// The delay after a connection could not be accepted, for example because too many files are open.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 
-/// Forwards until this process ends. Returns the local address.
-pub async fn start(management: &Management, cluster: &str) -> Result<SocketAddr> {
+/// Returns the local address, and the task that listens there until it is dropped.
+pub async fn start(management: &Management, cluster: &str) -> Result<(SocketAddr, JoinSet<()>)> {
     // A missing right is reported now, and not as a broken connection of the user's command.
     open(management, cluster).await?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.context("cannot open a local port")?;
     let address = listener.local_addr()?;
     let (management, cluster) = (management.clone(), cluster.to_owned());
-    tokio::spawn(async move {
+    let mut task = JoinSet::new();
+    task.spawn(async move {
         loop {
             let Ok((mut local, _)) = listener.accept().await else {
                 tokio::time::sleep(ACCEPT_AGAIN).await;
@@ -42,7 +44,7 @@ pub async fn start(management: &Management, cluster: &str) -> Result<SocketAddr>
             });
         }
     });
-    Ok(address)
+    Ok((address, task))
 }
 
 async fn open(management: &Management, cluster: &str) -> Result<impl AsyncRead + AsyncWrite + Unpin + use<>> {

@@ -22,6 +22,7 @@ mod object;
 mod output;
 mod persist;
 mod personal;
+mod pool;
 mod preflight;
 mod recover;
 mod restore;
@@ -52,6 +53,8 @@ struct Arguments {
 enum Command {
     /// Creates a cluster and prints the path of its kubeconfig, or runs a command in it and then deletes it
     Up(up::Options),
+    /// Keeps prepared clusters ready, of which `up` with the same options takes one
+    Pool(pool::Options),
     /// Starts a shell or a command with a kubeconfig that works from here
     Connect(connect::Options),
     /// Loads image archives into the workers of a cluster that `up --workers` has created
@@ -130,6 +133,7 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
         Command::Up(options) => return up::run(&connect()?, &options).await,
         Command::Connect(options) => return connect::run(&connect()?, &options).await,
         Command::Preflight(options) => return Ok(preflight::run(&management, &options).await),
+        Command::Pool(options) => Box::pin(pool::run(&connect()?, &options)).await?,
         Command::Load(options) => load::run(&connect()?, &options).await?,
         Command::Down(options) => down::run(&connect()?, &options).await?,
         Command::Describe(options) => describe::run(&connect()?, &options).await?,

@@ -11,6 +11,11 @@ pub fn result(text: &(impl AsRef<[u8]> + ?Sized)) -> anyhow::Result<()> {
     }
 }
 
+/// Writes objects to standard output, for `kubectl apply`.
+pub fn manifests<'a>(objects: impl IntoIterator<Item = &'a serde_json::Value>) -> anyhow::Result<()> {
+    result(&objects.into_iter().map(kubectl_yaml::write).collect::<Result<Vec<_>, _>>()?.join("---\n"))
+}
+
 /// Writes a line to standard error. It cannot fail, because a cluster must be deleted even if the terminal is gone.
 pub fn note(text: &str) {
     let _ = writeln!(std::io::stderr(), "{}", printable(text.trim_end()));

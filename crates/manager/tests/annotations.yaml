@@ -437,6 +437,12 @@ records:
 - k0smotron.io/tunnel-client
 - k0smotron.io/unhealthy-since
 - k0smotron.io/unpacked-k0s-image
+- k0smotron.io/missing-k0s-image
+- k0smotron.io/recipe
+- k0smotron.io/recipe-parts
+- k0smotron.io/spare
+- k0smotron.io/spare-pods
+- k0smotron.io/claimed-by
 - k0smotron.io/update-attempt
 - k0smotron.io/update-digest
 - k0smotron.io/used-by
@@ -447,6 +453,7 @@ records:
 
 # Names that Cluster API, k0s and the Go implementation define. The page leaves them out.
 foreign:
+- k0s.k0sproject.io/stack
 - cluster.x-k8s.io/cloned-from-groupkind
 - cluster.x-k8s.io/cloned-from-name
 - cluster.x-k8s.io/control-plane

@@ -6,9 +6,9 @@ use futures::future::join_all;
 use crate::operations::{defaults, overlaps, self_growth, soak};
 use crate::support::{TestRun, with_other_namespaces_left_alone};
 use crate::{
-    availability, catalogue, charts, clouds, databases, drill, dual_stack, hosting, jobs, kubernetes,
-    machines, mistakes, observed, old_etcd, one_address, platform, plug_in, private_images, recovery,
-    restricted, security, sites, trials, workers_in_pods,
+    availability, catalogue, charts, ci_clusters, clouds, databases, drill, dual_stack, hosting, jobs,
+    kubernetes, machines, mistakes, observed, old_etcd, one_address, platform, plug_in, private_images,
+    recovery, restricted, security, sites, trials, workers_in_pods,
 };
 
 const STAGES: &str = include_str!("../../long-stages");
@@ -66,6 +66,7 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             observed::NAME => Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await,
             hosting::NAME => Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await,
             jobs::NAME => Box::pin(jobs::bootstrap_and_clean_a_host(run)).await,
+            ci_clusters::NAME => Box::pin(ci_clusters::serve_test_suites(run)).await,
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
             workers_in_pods::NAME => Box::pin(workers_in_pods::serve_ci_jobs(run)).await,

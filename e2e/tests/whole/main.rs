@@ -8,6 +8,7 @@
 mod availability;
 mod catalogue;
 mod charts;
+mod ci_clusters;
 mod clouds;
 mod components;
 mod databases;

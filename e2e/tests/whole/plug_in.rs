@@ -55,7 +55,8 @@ async fn a_job_gets_its_exit_code_and_leaves_nothing(run: &TestRun, plug_in: &Pl
     let (out, notes) =
         plug_in.ends_with(7, &["up", "--", "sh", "-c", "kubectl get namespaces && exit 7"]).await?;
     ensure!(out.starts_with("NAME") && out.contains("kube-system") && !out.contains("k0smotron"), "{out}");
-    let cluster = notes.split_whitespace().nth(1).context("the cluster is not named")?;
+    let cluster = notes.lines().find_map(|it| it.strip_prefix("Cluster ")?.split(' ').next());
+    let cluster = cluster.context("the cluster is not named")?;
     // Its time to live is longer than this waits.
     run.until_deleted(CLUSTER, cluster).await?;
     nothing_is_left(run, cluster).await?;

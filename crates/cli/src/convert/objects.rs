@@ -78,7 +78,8 @@ fn former_schema(kind: &Kind) -> &'static Value {
     SCHEMAS[place].get_or_init(|| api::crd::schema(kind, Version::V1Beta1))
 }
 
-fn unknown_fields(value: &Value, schema: &Value, path: &str, found: &mut Vec<String>) {
+/// Adds the paths of the fields that the schema lacks to `found`.
+pub fn unknown_fields(value: &Value, schema: &Value, path: &str, found: &mut Vec<String>) {
     for (index, item) in value.as_array().into_iter().flatten().enumerate() {
         unknown_fields(item, &schema["items"], &format!("{path}[{index}]"), found);
     }

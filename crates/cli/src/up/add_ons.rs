@@ -1,4 +1,4 @@
-//! Waits for what a job needs beyond Ready Nodes: DNS, and the way from the API server to kubelets and pods.
+//! Waits for what a job needs beyond an API and Ready Nodes: the account of its pods, DNS, and the way from the API server to kubelets and pods.
 
 use std::time::Duration;
 
@@ -18,11 +18,17 @@ const PATIENCE: Duration = Duration::from_mins(2);
 const ANSWER: Duration = Duration::from_secs(5);
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
-pub async fn until_they_work(client: &Client, nodes: &[String]) {
+pub async fn until_they_work(client: &Client, hosted: &Value, nodes: &[String]) {
+    let items: Vec<_> = items(hosted, "/spec/controlPlaneFlags").iter().filter_map(Value::as_str).collect();
+    let flags = k0s::controller_flags(&items, &[]).unwrap_or_default();
+    if k0s::is_disabled(&flags, "kube-controller-manager") {
+        return;
+    }
+    let has_dns = !nodes.is_empty() && !k0s::is_disabled(&flags, "coredns");
     let mut missing = anyhow!("the API does not answer");
     let checks = async {
         loop {
-            match timeout(ANSWER, check(client, nodes)).await {
+            match timeout(ANSWER, check(client, nodes, has_dns)).await {
                 Ok(Ok(())) => return,
                 Ok(Err(error)) => missing = error,
                 Err(_) => {}
@@ -31,7 +37,9 @@ pub async fn until_they_work(client: &Client, nodes: &[String]) {
         }
     };
     match timeout(PATIENCE, checks).await {
-        Ok(()) => output::note("DNS, logs and exec work."),
+        Ok(()) if has_dns => output::note("DNS, logs and exec work."),
+        Ok(()) => {}
+        Err(_) if nodes.is_empty() => output::note(&format!("Warning: {}", output::cause(&missing))),
         Err(_) => warn(&missing),
     }
 }
@@ -43,20 +51,24 @@ pub fn warn(why: &anyhow::Error) {
     ));
 }
 
-async fn check(client: &Client, nodes: &[String]) -> Result<()> {
+async fn check(client: &Client, nodes: &[String], has_dns: bool) -> Result<()> {
     let get =
         async |path: &str| anyhow::Ok(client.request_text(http::Request::get(path).body(Vec::new())?).await?);
-    approve_kubelets(client, nodes).await.context("cannot approve the kubelets' certificates")?;
-    let dns: Value =
-        serde_json::from_str(&get("/apis/apps/v1/namespaces/kube-system/deployments/coredns").await?)?;
-    ensure!(dns["status"]["readyReplicas"].as_u64() > Some(0), "CoreDNS is not Ready");
+    if !nodes.is_empty() {
+        approve_kubelets(client, nodes).await.context("cannot approve the kubelets' certificates")?;
+    }
+    if has_dns {
+        let dns: Value =
+            serde_json::from_str(&get("/apis/apps/v1/namespaces/kube-system/deployments/coredns").await?)?;
+        ensure!(dns["status"]["readyReplicas"].as_u64() > Some(0), "CoreDNS is not Ready");
+    }
     try_join_all(nodes.iter().map(async |node| {
         let answer = get(&format!("/api/v1/nodes/{node}/proxy/healthz")).await;
         answer.with_context(|| format!("the API server does not reach the kubelet of {node}"))
     }))
     .await?;
-    // Pods are refused without it.
-    get("/api/v1/namespaces/default/serviceaccounts/default").await.map(drop)
+    let account = get("/api/v1/namespaces/default/serviceaccounts/default").await;
+    account.map(drop).context("pods are refused until the controller manager has created their account")
 }
 
 /// k0s would approve these too, but only one every ten seconds.

@@ -20,24 +20,28 @@ const TICK: Duration = Duration::from_secs(1);
 
 /// The time since the creation of the cluster. It is measured here, because this computer may have the wrong date.
 #[derive(Clone, Copy)]
-pub struct Age(Instant, Timestamp);
+pub struct Age {
+    first: Duration,
+    since: (Instant, Timestamp),
+}
 
 impl Age {
-    pub fn begins() -> Self {
-        Self(clock::instant(), clock::now())
+    /// Of a cluster that is now so old.
+    pub fn begins(first: Duration) -> Self {
+        Self { first, since: (clock::instant(), clock::now()) }
     }
 
     /// The first clock stops while the computer is suspended, and the second one can be set back.
-    fn now(self) -> Duration {
-        let by_date = Duration::try_from(clock::now().duration_since(self.1)).unwrap_or_default();
-        clock::instant().duration_since(self.0).max(by_date)
+    pub fn now(self) -> Duration {
+        let by_date = Duration::try_from(clock::now().duration_since(self.since.1)).unwrap_or_default();
+        self.first + clock::instant().duration_since(self.since.0).max(by_date)
     }
 }
 
 /// Keeps the deletion between 70 and 100 percent of `time` away.
 pub async fn for_ever(management: &Management, hosted: &Value, age: Age, time: Duration) -> Infallible {
     let (clusters, period) = (management.api(&kind::<HostedCluster>()), time * 3 / 10);
-    let (mut due, mut warnings) = (period, Progress::default());
+    let (mut due, mut warnings) = (age.first + period, Progress::default());
     loop {
         tokio::time::sleep(TICK).await;
         let now = age.now();

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use api::HostedCluster;
-use api::reasons::cluster::{available, reconciled};
+use api::reasons::cluster::{OFFICIAL_IMAGE_FOLLOWS, available, reconciled};
 use serde_json::Value;
 
-use super::{Options, workers};
+use super::recipe::Options;
+use super::workers;
 use crate::describe;
 use crate::management::{Management, kind};
 use crate::object::{condition, is_deleting, is_true, name, text};
@@ -92,7 +93,11 @@ fn ensure_hope(hosted: &Value) -> Result<()> {
     );
     // Other failures of a pull, such as a rate limit, pass. The words are those of containerd and of CRI-O.
     let problem = text(condition(hosted, available::TYPE), "/message");
+    let is_refused = problem.contains("(exit code ")
+        && ["unknown flag", "invalid argument \"", "feature gate"].iter().any(|it| problem.contains(it));
+    ensure!(!is_refused, "the control plane exits on a flag or a feature gate; correct --spec");
     let is_missing = problem.contains("ImagePull")
+        && !problem.contains(OFFICIAL_IMAGE_FOLLOWS)
         && [": not found", "manifest unknown"].iter().any(|it| problem.contains(it));
     ensure!(
         !is_missing,
@@ -119,12 +124,28 @@ mod tests {
     }
 
     #[test]
+    fn a_mistyped_flag_ends_the_wait_and_another_crash_does_not() {
+        let with = |cause: &str| {
+            let message = format!("kmc-a-0: CrashLoopBackOff; before that Error (exit code 1): {cause}");
+            ensure_hope(&json!({"status": {"conditions": [{"type": "Available", "message": message}]}}))
+        };
+        assert!(with("kube-apiserver: unknown flag: --verbos").is_err());
+        assert!(with("APIServer health-check timed out").is_ok());
+    }
+
+    #[test]
     fn a_missing_image_ends_the_wait_and_a_busy_registry_does_not() {
         let with = |message| {
             ensure_hope(&json!({"status": {"conditions": [{"type": "Available", "message": message}]}}))
         };
         assert!(
             with("kmc-a-0: ErrImagePull: failed to resolve reference: quay.io/k0s:v9: not found").is_err()
+        );
+        assert!(
+            with(
+                "kmc-a-0: ErrImagePull: own/k0s:v9: not found; the cluster takes the official image instead"
+            )
+            .is_ok()
         );
         assert!(with("kmc-a-0: ErrImagePull: 429 Too Many Requests").is_ok());
     }

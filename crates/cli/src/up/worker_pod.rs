@@ -16,6 +16,8 @@ k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --
 
 /// Leaves room for VXLAN inside a management network that is an encrypted overlay itself.
 const MTU: u16 = 1280;
+/// The controller manager works only after it has created an account for each of its controllers.
+pub const CONTROLLER_BURST: &str = "200";
 const HAS_ROUTER_ARGUMENTS: [u32; 3] = [1, 29, 0];
 
 /// Workers reach their control plane and DNS through Services of the management cluster. So the new cluster cannot have the
@@ -42,8 +44,7 @@ pub fn k0s_config(version: Option<&str>) -> Value {
         "apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig",
         "spec": {
             "network": network, "workerProfiles": [{"name": "default", "values": kubelet}],
-            // It signs the kubelets' certificates only after it has created an account for each of its controllers.
-            "controllerManager": {"extraArgs": {"kube-api-burst": "200"}},
+            "controllerManager": {"extraArgs": {"kube-api-burst": CONTROLLER_BURST}},
         },
     })
 }

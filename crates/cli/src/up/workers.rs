@@ -11,9 +11,10 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, Patch, PatchParams, PostParams};
 use serde_json::{Value, from_value, json};
 
-use super::{Options, patiently, worker_pod};
+use super::recipe::Options;
+use super::{patiently, worker_pod};
 use crate::management::{Management, kind, refusal};
-use crate::object::{WORKER, name, own_container, parts_of, text, uid};
+use crate::object::{WORKER, containers, is_deleting, name, own_container, parts_of, text, uid};
 use crate::{output, token};
 
 const SUFFIX: &str = "-worker";
@@ -42,10 +43,10 @@ impl Objects {
     pub fn planned(manifest: &Value, options: &Options) -> Self {
         let or = |field: &str, default| manifest["spec"][field].as_str().unwrap_or(default);
         let image = format!("{}:{}", or("image", K0S_IMAGE), k0s::image_tag(or("version", K0S_VERSION)));
-        Self::of(manifest, options, &image)
+        Self::of(manifest, options, &image, false)
     }
 
-    fn of(hosted: &Value, options: &Options, image: &str) -> Self {
+    fn of(hosted: &Value, options: &Options, image: &str, starts_without_token: bool) -> Self {
         let (cluster, name) = (name(hosted), format!("{}{SUFFIX}", name(hosted)));
         let mut labels = json!({"app": WORKER, "cluster": cluster});
         let mut metadata =
@@ -60,7 +61,7 @@ impl Objects {
             "spec": {"clusterName": cluster, "expiry": "0s"},
         });
         // Nobody sets `TOKEN_ISSUED` on pods from `--dry-run`, so they start sooner if they wait for the Secret.
-        let pod = worker_pod::spec(image, &name, &options.worker_memory, !options.dry_run);
+        let pod = worker_pod::spec(image, &name, &options.worker_memory, starts_without_token);
         let set = json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata,
             "spec": {
@@ -108,23 +109,24 @@ impl Objects {
     }
 }
 
-/// Creates the StatefulSet, if there are workers, as soon as the manager has chosen the image. Its pods are scheduled and
-/// pull that while the control plane starts.
+/// Creates the StatefulSet, if there are workers, as soon as the control plane has its image: until then the manager may
+/// choose another. The workers are scheduled and pull it while the control plane starts.
 pub async fn start(management: &Management, hosted: &Value, options: &Options) -> Result<Option<Value>> {
     if options.workers == 0 {
         return Ok(None);
     }
-    let sets = kind::<StatefulSet>();
-    let labels =
-        format!("{},component=cluster,{}={}", parts_of(name(hosted)), api::records::CLUSTER_UID, uid(hosted));
+    let (sets, pods) = (kind::<StatefulSet>(), kind::<Pod>());
+    let labels = format!("{},component=cluster", parts_of(name(hosted)));
     let control_plane = loop {
         tokio::time::sleep(LOOK_AGAIN).await;
-        if let Some(found) = patiently(|| management.list(&sets, &labels)).await?.pop() {
+        let all = patiently(|| management.list(&pods, &labels)).await?;
+        let has_image = |it: &Value| it["name"] == "controller" && !text(it, "/imageID").is_empty();
+        if let Some(found) = all.into_iter().find(|pod| !is_deleting(pod) && containers(pod).any(has_image)) {
             break found;
         }
     };
-    let image = text(own_container(&control_plane["spec"]["template"]["spec"]), "/image");
-    let set = create(management, &sets, &Objects::of(hosted, options, image).set).await?;
+    let image = text(own_container(&control_plane["spec"]), "/image");
+    let set = create(management, &sets, &Objects::of(hosted, options, image, true).set).await?;
     output::note(
         "Its workers are privileged pods: whoever can run pods in it can become root on their nodes.",
     );

@@ -227,6 +227,10 @@ names:
   k0smotron.io/deletion-protection k0smotron.io/failed-domains k0smotron.io/features k0smotron.io/give-up-features
   k0smotron.io/join-token-endpoint k0smotron.io/keep-with-data k0smotron.io/last-good-image k0smotron.io/next-data-secret
   k0smotron.io/survey k0smotron.io/survey-requested
+# An older manager keeps the image that runs.
+- k0smotron.io/missing-k0s-image
+# Only the plugin reads them.
+- k0smotron.io/recipe k0smotron.io/recipe-parts k0smotron.io/spare k0smotron.io/spare-pods k0smotron.io/claimed-by
 # An older manager keeps the pods as they are. Its next template only needs more memory.
 - k0smotron.io/tuned
 # It only turns off safeguards that an older manager lacks.

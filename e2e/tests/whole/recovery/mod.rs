@@ -79,7 +79,7 @@ pub async fn ask(run: &TestRun, args: &[&str]) -> Result<String> {
     kubectl(&run.kubeconfig(), args).await
 }
 
-async fn create_namespace(run: &TestRun) -> Result<()> {
+pub async fn create_namespace(run: &TestRun) -> Result<()> {
     ask(run, &["create", "namespace", &run.namespace]).await.map(drop)
 }
 

@@ -2,6 +2,7 @@
 
 mod kept;
 mod many;
+mod suites;
 mod tutorial;
 
 use anyhow::{Result, bail, ensure};
@@ -13,7 +14,7 @@ use crate::recovery::snapshots::steps;
 use crate::support::{CLUSTER, PlugIn, TestRun};
 
 pub const NAME: &str = "workers";
-pub const STEPS: &str = "refusal,tutorial,failure,up,load,traffic,conformance,down,many";
+pub const STEPS: &str = "refusal,tutorial,failure,metrics,spare,up,load,traffic,conformance,down,many";
 
 pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
     let run = &shared.within(NAME, shared.bed.k0s.clone())?;
@@ -25,6 +26,8 @@ pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
         "refusal" => refusals_name_their_remedy(run, user).await,
         "tutorial" => tutorial::jobs_pass_and_leave_nothing(run).await,
         "failure" => tutorial::a_failed_job_leaves_its_logs(run, user).await,
+        "metrics" => suites::namespaces_are_deleted_as_workers_come_and_go(run, user).await,
+        "spare" => suites::a_spare_has_the_keepers_images(run, user).await,
         "up" => kept::is_whole_at_once(run, user).await,
         "load" => kept::archives_are_loaded_or_refused(run, user).await,
         "traffic" => kept::pods_reach_each_other(run, user).await,

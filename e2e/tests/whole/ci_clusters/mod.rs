@@ -1,0 +1,113 @@
+//! Clusters for CI jobs with no setting that a user would not make. It needs real k0s, and restarts a manager.
+
+mod pool;
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use anyhow::{Result, bail, ensure};
+use e2e::bed::NAMESPACE;
+use serde_json::json;
+
+use crate::recovery::create_namespace;
+use crate::recovery::snapshots::steps;
+use crate::support::{CLUSTER, POD, PlugIn, TestRun, answer, hosted_ready, kubectl};
+use crate::warnings;
+
+pub const NAME: &str = "ci-clusters";
+const STEPS: &str = "namespaces,spec,pool,race,official-image";
+
+/// k0s registers the metrics API ten seconds after its start.
+const USES_THE_CLUSTER: &str = "kubectl run early --image 127.0.0.1:9/none
+    kubectl wait --for=create --timeout=2m -n kube-system deployment/metrics-server
+    kubectl create namespace trial
+    kubectl delete namespace trial --timeout=30s
+    kubectl api-resources >/dev/null";
+
+pub async fn serve_test_suites(shared: &TestRun) -> Result<()> {
+    let run = &shared.within(NAME, shared.bed.k0s.clone())?;
+    create_namespace(run).await?;
+    let user = &PlugIn::with_role(run, "edit").await?;
+    let step = async |name: &str| match name {
+        "namespaces" => namespaces_are_deleted_without_nodes(run, user).await,
+        "spec" => a_part_of_the_spec_takes_effect(run, user).await,
+        "pool" => Box::pin(pool::jobs_get_sound_spares_of_their_recipe(run, user)).await,
+        "race" => Box::pin(pool::each_spare_goes_to_one_job(run, user)).await,
+        "official-image" => Box::pin(a_missing_image_gives_way(run, user)).await,
+        _ => bail!("K0SMOTRON_ONLY: there is no step {name}; use {STEPS}"),
+    };
+    steps(run, STEPS, step).await
+}
+
+/// Writes an executable file into the folder in which the plugin runs.
+fn write(user: &PlugIn<'_>, name: &str, content: &str) -> Result<()> {
+    let path = user.home()?.join(name);
+    std::fs::write(&path, content)?;
+    Ok(std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755))?)
+}
+
+async fn namespaces_are_deleted_without_nodes(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
+    let lasting = async {
+        user.output(&["up", "demo"]).await?;
+        user.output(&["connect", "demo", "--", "sh", "-ec", USES_THE_CLUSTER]).await?;
+        // k0s registers the API again at each start.
+        let restart =
+            ["delete", "-n", "kube-system", "deployment/metrics-server", "pod/early", "--ignore-not-found"];
+        user.output(&[&["connect", "demo", "--", "kubectl"], &restart[..]].concat()).await?;
+        run.start_deletion(POD, "kmc-demo-0").await?;
+        hosted_ready(run, "demo", 1, 1).await?;
+        user.output(&["connect", "demo", "--", "sh", "-ec", &USES_THE_CLUSTER.replace("early", "late")])
+            .await?;
+        user.output(&["down", "demo"]).await
+    };
+    tokio::try_join!(user.output(&["up", "--", "sh", "-ec", USES_THE_CLUSTER]), lasting).map(drop)
+}
+
+async fn a_part_of_the_spec_takes_effect(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
+    let part = "k0sConfig:\n  spec:\n    api: {extraArgs: {service-node-port-range: 20000-20009}}\n    \
+                featureGates: [{name: ClusterTrustBundle, enabled: true, components: [kube-apiserver]}]\n";
+    write(user, "part.yaml", part)?;
+    let script = r#"kubectl create service nodeport web --tcp=80 --node-port=20005
+        kubectl get --raw /metrics | grep '^kubernetes_feature_enabled{name="ClusterTrustBundle".* 1$'"#;
+    user.output(&["up", "--spec", "part.yaml", "--", "sh", "-ec", script]).await?;
+    let _typo = run.provokes("", warnings::ANY);
+    write(user, "part.yaml", &part.replace("ClusterTrustBundle", "ClusterTrustBundles"))?;
+    let notes = user.ends_with(1, &["up", "--spec", "part.yaml", "--", "true"]).await?.1;
+    ensure!(notes.contains("ClusterTrustBundles") && notes.contains("correct --spec"), "{notes}");
+    Ok(())
+}
+
+/// The repository is that of `hack/install` on kind, where a missing tag looks like a registry that does not answer.
+async fn a_missing_image_gives_way(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
+    const REPOSITORY: &str = "localhost/k0smotron-k0s";
+    let choose = async |repository: &str| {
+        let (manager, variable) = (
+            "deployment/k0smotron-controller-manager-control-plane",
+            format!("K0SMOTRON_UNPACKED_K0S_IMAGE={repository}"),
+        );
+        kubectl(&run.kubeconfig(), &["set", "env", "-n", NAMESPACE, manager, &variable]).await?;
+        kubectl(&run.kubeconfig(), &["rollout", "status", "-n", NAMESPACE, manager]).await
+    };
+    let runs_official = async |version: &str| {
+        answer("the pod runs the official image", || async {
+            let image = run.get(POD, "kmc-light-0").await?["spec"]["containers"][0]["image"].take();
+            ensure!(
+                image == format!("{}:{}", api::defaults::K0S_IMAGE, k0s::image_tag(version)),
+                "it has {image}"
+            );
+            Ok(())
+        })
+        .await?;
+        hosted_ready(run, "light", 1, 1).await?;
+        run.until_event(CLUSTER, "light", "OfficialImage", &[REPOSITORY, &k0s::image_tag(version)]).await
+    };
+    choose(REPOSITORY).await?;
+    let next = run.next_version()?;
+    e2e::images::import_k0s(&run.bed.cluster, &next)?;
+    let _pulls = run.provokes("light", warnings::ANY);
+    user.output(&["up", "light"]).await?;
+    runs_official(run.version()).await?;
+    run.patch(CLUSTER, "light", json!({"spec": {"version": next.version}})).await?;
+    runs_official(&next.version).await?;
+    user.output(&["down", "light"]).await?;
+    choose("").await.map(drop)
+}
