@@ -20,7 +20,8 @@ impl Manager<'_> {
     /// The objects of an installation, as YAML.
     pub fn bundle(self, name: &str) -> Result<String> {
         let bundle = self.prints(&["bundle", name, "--image", self.image])?;
-        self.k0s_images().map_or(Ok(bundle.clone()), |repository| with_k0s_images(name, &bundle, &repository))
+        let Some(repository) = self.k0s_images() else { return Ok(bundle) };
+        with_k0s_images(name, &bundle, &repository)
     }
 
     /// The repository that the workflow `k0s-image` fills. No other image of the manager has one beside it.

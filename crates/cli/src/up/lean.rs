@@ -13,7 +13,7 @@ const GRACE_SECONDS: u32 = 2;
 
 /// Tunes a single replica with sqlite on an emptyDir.
 pub fn apply(spec: &mut Value, has_workers: bool) {
-    // No other pod can share this database, so the leases would guard nothing, and their renewals are most of its writes.
+    // No other pod can share this database, so the leases would guard nothing.
     let alone = json!({"extraArgs": {"leader-elect": "false"}});
     let mut manager = alone.clone();
     manager["extraArgs"]["kube-api-burst"] = json!(CONTROLLER_BURST);

@@ -91,11 +91,11 @@ fn ensure_hope(hosted: &Value) -> Result<()> {
         !message.contains("set spec.podSecurity to Restricted"),
         "the namespace admits no pods that run as root; add --restricted"
     );
-    // Other failures of a pull, such as a rate limit, pass. The words are those of containerd and of CRI-O.
     let problem = text(condition(hosted, available::TYPE), "/message");
     let is_refused = problem.contains("(exit code ")
         && ["unknown flag", "invalid argument \"", "feature gate"].iter().any(|it| problem.contains(it));
     ensure!(!is_refused, "the control plane exits on a flag or a feature gate; correct --spec");
+    // Other failures of a pull, such as a rate limit, pass. The words are those of containerd and of CRI-O.
     let is_missing = problem.contains("ImagePull")
         && !problem.contains(OFFICIAL_IMAGE_FOLLOWS)
         && [": not found", "manifest unknown"].iter().any(|it| problem.contains(it));

@@ -129,7 +129,12 @@ pub fn gives_way(seen: &Observed, pod: &PodFact) -> bool {
         && seen.origin.unpacked_image() == Some(Image::of(&pod.image).name)
         && seen.spec.own_image().is_none()
         && !seen.spec.is_restricted()
-        && !seen.pods.iter().any(|it| it.fact.image == pod.image && it.fact.running_since.is_some())
+        && !is_running(seen, &pod.image)
+}
+
+/// Whether a pod of the control plane runs this image.
+pub fn is_running(seen: &Observed, image: &str) -> bool {
+    seen.pods.iter().any(|it| it.fact.image == image && it.fact.running_since.is_some())
 }
 
 /// Whether the wanted image gives way to the official one (H-172).

@@ -130,10 +130,7 @@ pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> boo
     let (live, proven) = (set.fact.image(), proven_image(seen, set));
     let is_missing = live.as_ref() == seen.origin.annotations.get(MISSING_IMAGE)
         && proven != live
-        && !seen
-            .pods
-            .iter()
-            .any(|pod| Some(&pod.fact.image) == live.as_ref() && pod.fact.running_since.is_some());
+        && !live.as_ref().is_some_and(|it| image_check::is_running(seen, it));
     (is_missing || (seen.status.version.is_none() && proven.is_none())) && live.as_deref() != image(next)
 }
 
