@@ -1,4 +1,5 @@
-# Builds the manager image from source. It uses no BuildKit features, so Docker without buildx works too.
+# Builds the manager image from source; the stage `build` also has the context for images/plugin in /plugin.
+# It uses no BuildKit features, so Docker without buildx works too.
 # The builder needs Rust, a C compiler, a static C library and CA certificates.
 ARG BUILDER=docker.io/library/rust:1.100.1-bookworm
 
@@ -19,12 +20,14 @@ WORKDIR /src
 # With an explicit target, the flag does not reach procedural macros, which cannot be linked statically.
 ENV RUSTFLAGS=-Ctarget-feature=+crt-static CARGO_BUILD_TARGET=host-tuple
 COPY --from=skeleton /src .
-RUN cargo build --locked --profile "$PROFILE" --package manager --package snapshot
+RUN cargo build --locked --profile "$PROFILE" --package manager --package snapshot --package cli
 COPY . .
 # Cargo compares file times, and the sources may be older than the empty crates.
 RUN find crates -name '*.rs' -exec touch {} + && \
-    cargo build --locked --profile "$PROFILE" --package manager --package snapshot && \
+    cargo build --locked --profile "$PROFILE" --package manager --package snapshot --package cli && \
     install -D -t /image target/*/"$PROFILE"/manager target/*/"$PROFILE"/snapshot && \
+    install -D -t /plugin target/*/"$PROFILE"/kubectl-k0smotron && \
+    install -D -m 644 LICENSE /plugin/licenses/LICENSE && \
     ln -s manager /image/extension-webhook-server && \
     install -D -m 644 /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ca-certificates.crt && \
     install -D -m 644 LICENSE /image/licenses/LICENSE && \

@@ -74,6 +74,19 @@ jobs:
           dist
           !dist/programs
         if-no-files-found: error
+    - name: Build the images of the plugin
+      run: |
+        mkdir "$RUNNER_TEMP/plugin-image"
+        for architecture in amd64 arm64; do
+          context=$RUNNER_TEMP/plugin-$architecture
+          install -D -t "$context" "dist/programs/linux-$architecture/kubectl-k0smotron"
+          install -D -m 644 -t "$context/licenses" LICENSE dist/{kubectl-k0smotron.licenses.txt,rust.licenses.html}
+          buildah build --platform "linux/$architecture" --file images/plugin/Dockerfile \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --tag "oci-archive:$RUNNER_TEMP/plugin-image/k0smotron-image-$architecture.tar" "$context"
+        done
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      with: {name: plugin-image, path: "${{ runner.temp }}/plugin-image", if-no-files-found: error}
     - run: sudo --set-home hack/test build tools helm installs from_clone rebuild released
 
   publish:
@@ -92,6 +105,8 @@ jobs:
       with: {persist-credentials: false}
     - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with: {name: dist, path: dist}
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+      with: {name: plugin-image, path: plugin-image}
     - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
     - name: Log in to the registry of this repository
       run: |
@@ -117,6 +132,8 @@ jobs:
         digest=$(hack/push-image dist "$IMAGE")
         cosign sign --yes --recursive "$repository@$digest"
         printf 'repository=%s\ndigest=%s\n' "$repository" "$digest" >>"$GITHUB_OUTPUT"
+        digest=$(hack/push-image plugin-image "$repository-plugin:$GITHUB_REF_NAME")
+        cosign sign --yes --recursive "$repository-plugin@$digest"
         skopeo copy --preserve-digests --digestfile pushed oci-archive:dist/k0smotron-components.tar.gz \
           "docker://$repository-components:$GITHUB_REF_NAME"
         cosign sign --yes "$repository-components@$(cat pushed)"

@@ -1,4 +1,4 @@
-//! What `hack/install` asks of its tools for the recommended k0s image (H-143). The stage `from_clone` has the real tools.
+//! What `hack/install` asks of its tools for the recommended k0s image (H-143) and the plugin's image. The stage `from_clone` has the real tools.
 #![cfg(unix)]
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -14,7 +14,8 @@ const SETTING: &str = "K0SMOTRON_UNPACKED_K0S_IMAGE";
 const TOOLS: &str = r#"
 docker() {
   echo "docker $*" >>calls
-  [[ $* != *v1.36.99* ]] || return
+  [[ $* != *v1.36.99* && $* != push*/full-plugin:* ]] || return
+  [ "$1" != cp ] || { mkdir "$3" && echo "${PLUGIN-}" >"$3/kubectl-k0smotron"; }
   while [ $# -gt 0 ]; do [ "$1" != --iidfile ] || echo sha256:0123456789abcdef >"$2"; shift; done
 }
 kind() { if [ "$1" = get ]; then echo bed; else echo "kind $*" >>calls; fi; }
@@ -91,7 +92,8 @@ fn h143_the_image_is_built_delivered_and_configured_by_default_and_an_upgrade_ke
                 let base = format!("K0S_IMAGE=quay.io/k0sproject/k0s:{}", default_tag());
                 assert!(calls.contains(&format!("linux/arm64 --tag {image} --build-arg {base}")), "{calls}");
                 // Without a builder, the image would lack the launcher.
-                assert_eq!(calls.matches("BUILDER=docker.io/library/rust:").count(), 2, "{calls}");
+                let mut builds = calls.lines().filter(|call| call.starts_with("docker build"));
+                assert!(builds.all(|call| call.contains("BUILDER=docker.io/library/rust:")), "{calls}");
                 assert!(calls.contains(&format!("{delivery} {image}\n")), "{calls}");
             }
             assert_eq!(checkout.installs(&format!("{SETTING}= {install}")), (Vec::new(), String::new()));
@@ -104,11 +106,27 @@ fn h143_an_image_that_nobody_has_asked_for_stops_no_installation() {
     for command in [
         "K0SMOTRON_OFFICIAL_K0S_IMAGE=mirror/v1.36.99 hack/install",
         "hack/install --image example.com/manager:1",
+        "K0SMOTRON_UNPACKED_K0S_IMAGE= hack/install --registry example.com/full",
     ] {
         let checkout = Checkout::new();
         assert_eq!(checkout.installs(command).1, "", "{command}");
         assert!(checkout.read("applied").contains("kind: Deployment"), "{command}");
     }
+}
+
+#[test]
+fn the_image_of_the_plugin_is_delivered_with_a_tag_that_follows_both_programs() {
+    let checkout = Checkout::new();
+    let labels = ["one", "two"].map(|plugin| {
+        checkout.installs(&format!("PLUGIN={plugin} hack/install --registry example.com:5000/ours"));
+        let calls = checkout.read("calls");
+        let tag = format!("v{}-0123456789ab\n", env!("CARGO_PKG_VERSION"));
+        for repository in ["ours", "ours-plugin"] {
+            assert!(calls.contains(&format!("docker push example.com:5000/{repository}:{tag}")), "{calls}");
+        }
+        calls.split("--label ").nth(1).unwrap().lines().next().unwrap().to_owned()
+    });
+    assert_ne!(labels[0], labels[1]);
 }
 
 #[test]

@@ -1,16 +1,39 @@
 //! The manifests that run a keeper in the management cluster.
 
 use anyhow::{Context as _, Result};
+use k8s_openapi::api::apps::v1::Deployment;
+use kube::Api;
+use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use super::Options;
+use crate::management::Management;
+use crate::object::text;
 use crate::up::in_seconds;
 use crate::up::recipe::Recipe;
 
 const FOLDER: &str = "/recipe";
 
+/// The image of the plugin that belongs to the installed manager.
+pub async fn default_image(management: &Management) -> Result<String> {
+    const UNKNOWN: &str =
+        "cannot tell the plugin's image from that of the manager; name it with --keeper-image";
+    let managers = ListParams::default().labels("app.kubernetes.io/name=k0smotron,control-plane");
+    // In another namespace, anybody might have given a Deployment these labels.
+    let all = Api::<Deployment>::namespaced(management.client.clone(), "k0smotron").list(&managers).await;
+    let manager = json!(all.context(UNKNOWN)?.items.first());
+    beside(text(&manager, "/spec/template/spec/containers/0/image")).context(UNKNOWN)
+}
+
+/// `hack/install` and the release give the plugin's image the manager's tag.
+fn beside(manager: &str) -> Option<String> {
+    let name = manager.split('@').next()?;
+    let (repository, tag) = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'))?;
+    Some(format!("{repository}-plugin:{tag}"))
+}
+
 /// A ConfigMap with the recipe's files, and the Deployment.
-pub fn objects(options: &Options, recipe: &Recipe<'_>, namespace: &str) -> Result<[Value; 2]> {
+pub fn objects(options: &Options, recipe: &Recipe<'_>, namespace: &str, image: &str) -> Result<[Value; 2]> {
     let script = recipe.script.as_ref().map(|it| str::from_utf8(&it.content)).transpose();
     let script = script.context("--prepare is no text in UTF-8, which a ConfigMap needs; use a script")?;
     let mut files = json!({});
@@ -37,7 +60,7 @@ pub fn objects(options: &Options, recipe: &Recipe<'_>, namespace: &str) -> Resul
         flags.into_iter().filter_map(|(name, value)| Some(format!("--{name}={}", value?.replace('$', "$$"))));
     let arguments: Vec<_> = flags.chain(given.restricted.then(|| "--restricted".to_owned())).collect();
     let container = json!({
-        "name": "keeper", "image": options.keeper_image, "command": ["kubectl-k0smotron", "pool"], "args": arguments,
+        "name": "keeper", "image": image, "command": ["kubectl-k0smotron", "pool"], "args": arguments,
         "env": [{"name": "HOME", "value": "/tmp"}], "workingDir": "/tmp",
         "resources": {"requests": {"cpu": "10m", "memory": "64Mi"}},
         "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
@@ -65,6 +88,17 @@ pub fn objects(options: &Options, recipe: &Recipe<'_>, namespace: &str) -> Resul
 }
 
 #[test]
+fn the_image_of_the_plugin_has_the_tag_of_the_manager() {
+    for (manager, plugin) in [
+        ("example.com:5000/k0smotron:v3-1a", Some("example.com:5000/k0smotron-plugin:v3-1a")),
+        ("example.com/k0smotron:v3@sha256:1a", Some("example.com/k0smotron-plugin:v3")),
+        ("example.com:5000/k0smotron@sha256:1a", None),
+    ] {
+        assert_eq!(beside(manager).as_deref(), plugin);
+    }
+}
+
+#[test]
 fn the_keeper_in_the_pod_has_the_same_recipe() {
     use clap::Parser as _;
     let parse = |words: Vec<String>| match crate::Arguments::parse_from(words).command {
@@ -73,7 +107,7 @@ fn the_keeper_in_the_pod_has_the_same_recipe() {
     };
     let words = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
     let arguments = |options: &Options| {
-        let [_, deployment] = objects(options, &options.recipe.read().unwrap(), "ci").unwrap();
+        let [_, deployment] = objects(options, &options.recipe.read().unwrap(), "ci", "plugin").unwrap();
         let all = deployment["spec"]["template"]["spec"]["containers"][0]["args"].clone();
         serde_json::from_value::<Vec<String>>(all).unwrap()
     };

@@ -40,7 +40,7 @@ pub struct Options {
     #[command(flatten)]
     recipe: recipe::Options,
     /// Print a Deployment that runs this keeper, instead of running it here
-    #[arg(long, requires_all = ["service_account", "keeper_image"])]
+    #[arg(long, requires = "service_account")]
     dry_run: bool,
     /// The name of that Deployment, and of its ConfigMap
     #[arg(long, default_value = "spares", requires = "dry_run", value_parser = manifest::name)]
@@ -48,7 +48,8 @@ pub struct Options {
     /// The ServiceAccount of that Deployment, which needs the permissions of a job
     #[arg(long, requires = "dry_run")]
     service_account: Option<String>,
-    /// The image of that Deployment, which needs the plugin and whatever the script runs
+    /// The image of that Deployment, which needs the plugin and whatever the script runs [default: the plugin's image that
+    /// was installed with the manager]
     #[arg(long, requires = "dry_run")]
     keeper_image: Option<String>,
 }
@@ -57,7 +58,11 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     let recipe = options.recipe.read()?;
     let manifest = manifest::of(&recipe, None, &management.namespace, Some(options.policy.ttl))?;
     if options.dry_run {
-        return output::manifests(&deployment::objects(options, &recipe, &management.namespace)?);
+        let image = match &options.keeper_image {
+            Some(image) => image.clone(),
+            None => deployment::default_image(management).await?,
+        };
+        return output::manifests(&deployment::objects(options, &recipe, &management.namespace, &image)?);
     }
     let fingerprint = Fingerprint::of_keeper(&recipe, &manifest)?;
     let keeper = Keeper { management, options, recipe, fingerprint, id: spare::new_holder() };
