@@ -1,5 +1,5 @@
 #!/bin/sh
-# Unpacks the control plane binaries that k0s carries, and makes k0s use them in place: unpack.sh [ROOT OF THE IMAGE]
+# Unpacks the binaries that k0s carries, and makes k0s use them in place: unpack.sh [ROOT OF THE IMAGE]
 #
 # At each start, k0s copies them to /var/lib/k0s/bin, unless a file there has the right size and the modification time of
 # k0s itself. It follows symbolic links when it checks that. So k0s stays as it is, and a wrapper creates the links. If
@@ -11,8 +11,10 @@ k0s=/usr/local/bin/k0s
 # It precedes k0s in PATH.
 wrapper=/usr/local/sbin/k0s
 unpacked=/usr/local/lib/k0s
-# Hosted control planes run neither the etcd of k0s nor a worker.
+# Hosted control planes do not run the etcd of k0s.
 binaries='kube-apiserver kube-controller-manager kube-scheduler konnectivity-server kine'
+# The start script of the plugin's workers links these. A k0s that is built without them still makes a control plane.
+of_workers='kubelet containerd containerd-shim-runc-v2 runc'
 
 fail() {
   printf 'error: cannot unpack %s: %s. Build from an official image of k0s 1.36 or later.\n' "$k0s" "$1" >&2
@@ -48,13 +50,17 @@ tail -c "$length" "$root$k0s" >"$work/payload.zip"
 
 # Each component runs as a user of its own.
 umask 022
-mkdir -p "$root$unpacked" "$root${wrapper%/*}"
-for name in $binaries; do
-  file=$root$unpacked/$name
+mkdir -p "$root$unpacked" "$root$unpacked-worker" "$root${wrapper%/*}"
+extract() {
+  name=$1 file=$root$2/$1
   unzip -p "$work/payload.zip" "$name" >"$file" || fail "$name is missing or damaged in its ZIP archive"
   [ "$(od -An -tx1 -N4 "$file" | tr -d ' ')" = 7f454c46 ] || fail "its ZIP archive has no executable $name"
   chmod 755 "$file"
   touch -r "$root$k0s" "$file"
+}
+for name in $binaries; do extract "$name" "$unpacked"; done
+for name in $of_workers; do
+  if unzip -l "$work/payload.zip" | grep -q " $name\$"; then extract "$name" "$unpacked-worker"; fi
 done
 
 cat >"$root$wrapper" <<END

@@ -104,8 +104,10 @@ impl Image {
 fn the_binaries_have_the_time_of_k0s_and_any_user_can_run_them() {
     let image = Image::unpacked();
     let metadata = |path: &str| fs::metadata(image.path(path)).unwrap();
-    for name in CONTROL_PLANE {
-        let path = format!("usr/local/lib/k0s/{name}");
+    for (folder, name) in
+        CONTROL_PLANE.map(|name| ("k0s", name)).into_iter().chain([("k0s-worker", "kubelet")])
+    {
+        let path = format!("usr/local/lib/{folder}/{name}");
         assert_eq!(fs::read(image.path(&path)).unwrap(), binary(name));
         assert_eq!(metadata(&path).modified().unwrap(), metadata("usr/local/bin/k0s").modified().unwrap());
         assert_eq!(metadata(&path).permissions().mode() & 0o7777, 0o755);

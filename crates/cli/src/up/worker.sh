@@ -30,12 +30,16 @@ fi
 # k0s would unpack its binaries only after it has joined. It keeps those that have the right size and its own time, so a
 # failure here does no harm. The end of its file says how long the ZIP archive is.
 unpack() (
-  k0s=$(command -v k0s)
+  k0s=/usr/local/bin/k0s
   length=$(tail -c 10 "$k0s" | od -An -tu4 -N8 | awk '{ printf "%d", $1 + $2 + 22 }')
   mkdir /var/lib/k0s/bin && cd /var/lib/k0s/bin &&
     tail -c "$length" "$k0s" | unzip -q - kubelet containerd && chmod 750 ./* && touch -r "$k0s" ./*
 )
-[ -s /etc/k0s-token/token ] || unpack 2>/dev/null || true
+if [ -e /usr/local/lib/k0s-worker/kubelet ]; then
+  mkdir -p /var/lib/k0s/bin && ln -sf /usr/local/lib/k0s-worker/* /var/lib/k0s/bin/
+elif [ ! -s /etc/k0s-token/token ]; then
+  unpack 2>/dev/null || true
+fi
 until [ -s /etc/k0s-token/token ]; do sleep 0.1; done
 overlay &
 k0s worker --token-file=/etc/k0s-token/token "$@" &

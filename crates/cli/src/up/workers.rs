@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow};
 use api::JoinTokenRequest;
 use api::defaults::{K0S_IMAGE, K0S_VERSION};
+use api::records::CLUSTER_UID;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, Patch, PatchParams, PostParams};
@@ -26,6 +27,7 @@ const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Pr
 
 /// A change of this annotation makes the kubelet fill the token's volume now, and not a minute later.
 const TOKEN_ISSUED: &str = "k0smotron.io/token-issued";
+const CREATED: &str = "/metadata/creationTimestamp";
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 /// The names of the workers' pods, which are also those of their Nodes.
@@ -52,7 +54,7 @@ impl Objects {
         let mut metadata =
             json!({"name": name, "namespace": hosted["metadata"]["namespace"], "labels": labels});
         if !uid(hosted).is_empty() {
-            labels[api::records::CLUSTER_UID] = json!(uid(hosted));
+            labels[CLUSTER_UID] = json!(uid(hosted));
             metadata["ownerReferences"] = json!([{"apiVersion": hosted["apiVersion"], "kind": hosted["kind"], "name": cluster, "uid": uid(hosted)}]);
         }
         // The token does not expire, because a pod that is created again has lost its data and joins again.
@@ -117,11 +119,13 @@ pub async fn start(management: &Management, hosted: &Value, options: &Options) -
     }
     let (sets, pods) = (kind::<StatefulSet>(), kind::<Pod>());
     let labels = format!("{},component=cluster", parts_of(name(hosted)));
+    // The pod of a former cluster with this name may still be there.
+    let is_own = |pod: &Value| !is_deleting(pod) && text(pod, CREATED) >= text(hosted, CREATED);
     let control_plane = loop {
         tokio::time::sleep(LOOK_AGAIN).await;
         let all = patiently(|| management.list(&pods, &labels)).await?;
         let has_image = |it: &Value| it["name"] == "controller" && !text(it, "/imageID").is_empty();
-        if let Some(found) = all.into_iter().find(|pod| !is_deleting(pod) && containers(pod).any(has_image)) {
+        if let Some(found) = all.into_iter().find(|pod| is_own(pod) && containers(pod).any(has_image)) {
             break found;
         }
     };
