@@ -8,11 +8,13 @@ mod side;
 mod single;
 mod start;
 mod timeline;
+mod warm;
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context as _, Result, ensure};
+use testbed::Cluster;
 use testbed::tools::{self, Tool};
 use tokio::process::Command;
 
@@ -41,12 +43,17 @@ pub struct Args {
     #[arg(long, requires = "base", conflicts_with_all = ["clusters", "rounds"])]
     only_comparison: bool,
     #[command(flatten)]
+    warm: warm::Options,
+    #[command(flatten)]
     bed: BedArgs,
 }
 
 /// Runs the benchmark and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
     ensure!(args.runs > 0 && args.clusters > 0 && args.rounds > 0, "all numbers must be at least 1");
+    if args.warm.kamaji {
+        return Box::pin(warm::run(&args)).await;
+    }
     let (bed, is_complete) = match &args.base {
         Some(base) => Box::pin(compare::run(&args.bed, base, args.runs)).await?,
         None => (Bed::up(&args.bed).await?, true),
@@ -126,10 +133,14 @@ async fn plug_in(bed: &Bed, args: &[&str]) -> Result<String> {
 
 /// The plug-in is beside the manager.
 fn plug_in_command(bed: &Bed) -> Command {
-    let mut command = Command::new(bed.manager.with_file_name(PLUG_IN));
+    plug_in_beside(&bed.manager, &bed.cluster, &bed.version)
+}
+
+fn plug_in_beside(manager: &Path, cluster: &Cluster, version: &str) -> Command {
+    let mut command = Command::new(manager.with_file_name(PLUG_IN));
     command.args(["--namespace", NAMESPACE]).stdin(Stdio::null()).kill_on_drop(true);
-    command.env("KUBECONFIG", bed.cluster.kubeconfig()).env("HOME", bed.cluster.dir());
-    command.env("K0SMOTRON_K0S_VERSION", &bed.version);
+    command.env("KUBECONFIG", cluster.kubeconfig()).env("HOME", cluster.dir());
+    command.env("K0SMOTRON_K0S_VERSION", version);
     command
 }
 

@@ -1,16 +1,16 @@
 //! `--kamaji`: compares hosted control planes with those of Kamaji, on one test bed and one side after the other.
 //! Kamaji is a black box: this knows only its binary, its chart and what its pods look like.
 
-mod bed;
+pub mod bed;
 mod calls;
-mod chart;
-mod idle;
+pub mod chart;
+pub mod idle;
 mod images;
 mod load;
 mod manager;
-mod report;
-mod side;
-mod start;
+pub mod report;
+pub mod side;
+pub mod start;
 mod store;
 
 use std::collections::BTreeMap;

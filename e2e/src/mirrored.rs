@@ -132,7 +132,8 @@ fn agnhost(name: &str) -> Result<ImageBuilder> {
         .directory("/uploads", 0o755))
 }
 
-fn nginx(name: &str) -> Result<ImageBuilder> {
+/// A web server under this name.
+pub fn nginx(name: &str) -> Result<ImageBuilder> {
     Ok(with_busybox(name)?
         .program(&debian::unpacked("nginx", "usr/sbin/nginx")?, "/usr/sbin/nginx")
         .text("/etc/group", "root:x:0:\n", 0o644)

@@ -1,10 +1,11 @@
 //! What whole workers in pods need on the test bed: an image like the official one, and a registry mirror.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use testbed::cluster::network::{BRIDGE, NODE_IP, TABLE};
+use testbed::image::ImageBuilder;
 use testbed::registry::Registry;
 use testbed::{Cluster, debian};
 
@@ -14,6 +15,8 @@ use crate::mirrored;
 
 /// The value for `kubectl k0smotron up --image`.
 pub const IMAGE: &str = "testbed.local/k0s-with-mirror";
+/// The same with shared binaries.
+pub const RECOMMENDED: &str = "testbed.local/k0s-unpacked-with-mirror";
 
 /// This computer may lack `CAP_SYS_RESOURCE`, without which containers cannot lower their OOM score.
 const CONTAINERD: &str = r#"version = 3
@@ -26,7 +29,7 @@ restrict_oom_score_adj = true
 /// Imports [`IMAGE`], and starts the mirror from which its workers pull k0s's images and busybox.
 pub async fn serve(cluster: &Cluster, k0s: &K0s) -> Result<Registry> {
     ensure!(k0s.genuine(), "whole workers cannot use {}; set K0S_BINARY", k0s.describe());
-    cluster.import(&image(k0s)?)?;
+    cluster.import(&image(k0s, IMAGE)?.build_cached()?)?;
     // Workers send what they cannot route to their gateway, and it must not leave this computer.
     let rule = format!("iifname {BRIDGE} oifname != {BRIDGE} ip daddr 10.242.0.0/15 drop");
     let chain =
@@ -53,9 +56,25 @@ pub async fn serve(cluster: &Cluster, k0s: &K0s) -> Result<Registry> {
     Ok(registry)
 }
 
+/// Imports [`RECOMMENDED`] with this version of k0s.
+pub fn import_recommended(cluster: &Cluster, k0s: &K0s) -> Result<()> {
+    cluster.import(&crate::unpacked::add_to(image(k0s, RECOMMENDED)?, k0s)?.build_cached()?)
+}
+
+/// Makes the managers give new clusters an image of this repository, as `hack/install` does.
+pub fn recommend(cluster: &Cluster, repository: &str) -> Result<()> {
+    let kubectl = |args: &[&str]| cluster.kubectl(&[args, &["--namespace", crate::bed::NAMESPACE]].concat());
+    let names = kubectl(&["get", "deployments", "--output=name"])?;
+    for name in names.lines().filter(|it| it.ends_with("-manager") || it.ends_with("-control-plane")) {
+        kubectl(&["set", "env", name, &format!("K0SMOTRON_UNPACKED_K0S_IMAGE={repository}")])?;
+        kubectl(&["rollout", "status", name, "--timeout=3m"])?;
+    }
+    Ok(())
+}
+
 /// Like the official image it has busybox, iptables, tini and k0s. A local build of k0s also needs shared libraries.
-fn image(k0s: &K0s) -> Result<PathBuf> {
-    mirrored::with_iptables(with_busybox(&k0s_name(&k0s.version).replace(K0S, IMAGE))?)?
+fn image(k0s: &K0s, repository: &str) -> Result<ImageBuilder> {
+    Ok(mirrored::with_iptables(with_busybox(&k0s_name(&k0s.version).replace(K0S, repository))?)?
         .with_shared_libs(&debian::private_binary("runc")?)
         .with_shared_libs(Path::new("/usr/sbin/xtables-legacy-multi"))
         .file(&k0s.binary, "/usr/local/bin/k0s", 0o755)
@@ -66,6 +85,5 @@ fn image(k0s: &K0s) -> Result<PathBuf> {
         .text("/etc/k0s/certs.d/_default/hosts.toml", "server = \"http://mirror.kube-system.svc\"\n", 0o644)
         .directory("/run", 0o755)
         .symlink("../run", "/var/run")
-        .entrypoint(["/sbin/tini", "--"])
-        .build_cached()
+        .entrypoint(["/sbin/tini", "--"]))
 }

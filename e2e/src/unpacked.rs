@@ -35,7 +35,12 @@ pub fn k0s_unpacked(k0s: &K0s) -> Result<PathBuf> {
 
 /// Begins that image under this name and tag.
 pub fn with_k0s_unpacked(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
-    Ok(with_shared_binaries(k0s, name)?.program(&launcher()?, &format!("/usr/local/bin/{LAUNCHER}")))
+    add_to(images::with_k0s_as(k0s, name)?, k0s)
+}
+
+/// Adds to an image with this k0s what `images/k0s/Dockerfile` adds.
+pub(crate) fn add_to(image: ImageBuilder, k0s: &K0s) -> Result<ImageBuilder> {
+    Ok(with_shared_binaries(image, k0s)?.program(&launcher()?, &format!("/usr/local/bin/{LAUNCHER}")))
 }
 
 /// The launcher that was built with this program, which is in a subfolder if it is a test, or else with the manager.
@@ -50,13 +55,12 @@ fn launcher() -> Result<PathBuf> {
     Ok(path)
 }
 
-fn with_shared_binaries(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
+fn with_shared_binaries(mut image: ImageBuilder, k0s: &K0s) -> Result<ImageBuilder> {
     ensure!(
         k0s.genuine(),
         "the k0s stand-in has no binaries to unpack; set K0S_BINARY to a release of k0s 1.36 or later"
     );
     let root = unpack(&k0s.binary).with_context(|| format!("K0S_BINARY={}", k0s.binary.display()))?;
-    let mut image = images::with_k0s_as(k0s, name)?;
     // The link to k0s is not listed.
     for file in run::output("find", &[&root.to_string_lossy(), "-type", "f"])?.lines().map(Path::new) {
         let mode = fs::metadata(file)?.permissions().mode() & 0o7777;

@@ -60,7 +60,7 @@ pub async fn run(args: &BedArgs, base: &Path, runs: usize) -> Result<(Bed, bool)
     Ok((bed, is_complete))
 }
 
-async fn on_hosts(k0s: &K0s, runs: usize) -> Result<Vec<Figures>> {
+pub async fn on_hosts(k0s: &K0s, runs: usize) -> Result<Vec<Figures>> {
     let (site, mut all) = (single::Site::start(k0s).await?, Vec::new());
     for name in (0..runs).map(|run| format!("single{run}")) {
         all.extend(reported(&name, site.job(k0s, &name).await));
@@ -83,7 +83,7 @@ fn profiles(ours: &Side, base: &Side, host: &[Figures]) -> String {
 }
 
 /// A table of medians and ranges, sorted by the first column that has the figure.
-fn profile(title: &str, columns: &[(&str, &[Figures])]) -> String {
+pub fn profile(title: &str, columns: &[(&str, &[Figures])]) -> String {
     let keys: BTreeSet<_> = columns.iter().flat_map(|(_, runs)| *runs).flat_map(Figures::keys).collect();
     let mut keys = Vec::from_iter(keys);
     let first = |key: &str| columns.iter().find_map(|(_, runs)| typical(runs, key)).unwrap_or_default();
@@ -105,7 +105,7 @@ fn typical(runs: &[Figures], key: &str) -> Option<f64> {
     (!figures.is_empty()).then(|| median(&figures))
 }
 
-fn sorted(runs: &[Figures], key: &str) -> Vec<f64> {
+pub fn sorted(runs: &[Figures], key: &str) -> Vec<f64> {
     let mut figures: Vec<_> = runs.iter().filter_map(|run| run.get(key).copied()).collect();
     figures.sort_by(f64::total_cmp);
     figures

@@ -1,6 +1,7 @@
 //! What a CI job does in its new cluster: it runs a pod as soon as it can, and resolves a name in it.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -10,10 +11,13 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Api, Client, Config};
 use serde_json::{from_value, json};
 use testbed::image::BUSYBOX;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::{Child, Command};
 
 use super::timeline::{Timeline, container_state, ready_since};
 use super::{kubectl, output};
 
+pub const ANSWERS: &str = "the API answers the job";
 pub const RUNS: &str = "first pod: runs";
 pub const RESOLVES: &str = "first pod: resolves a Service";
 
@@ -23,10 +27,49 @@ const OFTEN: Duration = Duration::from_millis(100);
 /// Each start of kubectl takes CPU from the cluster.
 pub const SELDOM: Duration = Duration::from_millis(500);
 
-pub async fn run(kubeconfig: &Path, timeline: &Timeline) -> Result<()> {
+/// An `up` whose command lends its kubeconfig to this process, and ends with its standard input.
+pub struct Lender(Child);
+
+impl Lender {
+    pub fn start(mut up: Command) -> Result<Self> {
+        up.args(["--", "sh", "-c", "echo \"$KUBECONFIG\"; exec cat"]);
+        Ok(Self(up.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?))
+    }
+
+    pub async fn kubeconfig(&mut self, timeline: &Timeline) -> Result<PathBuf> {
+        let mut lines = BufReader::new(self.0.stdout.as_mut().context("up has no output")?).lines();
+        let Some(path) = lines.next_line().await? else {
+            let notes = self.0.stderr.as_mut().context("up has no output")?;
+            tokio::io::copy(notes, &mut tokio::io::stderr()).await?;
+            anyhow::bail!("up has not run its command");
+        };
+        timeline.mark("up runs its command");
+        Ok(path.into())
+    }
+
+    /// Returns what `up` has said.
+    pub async fn end(self) -> Result<String> {
+        let ended = self.0.wait_with_output().await?;
+        let notes = String::from_utf8(ended.stderr)?;
+        ensure!(ended.status.success(), "up has failed: {notes}");
+        Ok(notes)
+    }
+}
+
+async fn client(kubeconfig: &Path) -> Result<Client> {
     let file = Kubeconfig::read_from(kubeconfig)?;
-    let client =
-        Client::try_from(Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?)?;
+    Ok(Client::try_from(Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?)?)
+}
+
+/// The job in a cluster without workers.
+pub async fn ask(kubeconfig: &Path, timeline: &Timeline) -> Result<()> {
+    Api::<Pod>::namespaced(client(kubeconfig).await?, "default").get_opt(POD).await?;
+    timeline.mark(ANSWERS);
+    Ok(())
+}
+
+pub async fn run(kubeconfig: &Path, timeline: &Timeline) -> Result<()> {
+    let client = client(kubeconfig).await?;
     let result = first_pod(&client, kubeconfig, timeline).await;
     result.and(system(client, timeline).await)
 }
@@ -37,7 +80,7 @@ async fn first_pod(client: &Client, kubeconfig: &Path, timeline: &Timeline) -> R
     let pod: Pod = from_value(json!({"metadata": {"name": POD}, "spec": {"containers": [container]}}))?;
     let runs = async || {
         let Some(pod) = pods.get_opt(POD).await? else {
-            timeline.mark("the API answers the job");
+            timeline.mark(ANSWERS);
             pods.create(&PostParams::default(), &pod).await?;
             timeline.mark("first pod: exists");
             anyhow::bail!("it has just been created");

@@ -1,12 +1,9 @@
 //! Measures the clusters of one release: their start, their idle memory and their deletion.
 
-use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow};
 use e2e::pod_workers::IMAGE;
-use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::time::{sleep, timeout};
 
 use super::timeline::{self, Figures, Timeline};
@@ -68,29 +65,19 @@ impl Side {
     async fn with_worker(&mut self, bed: &Bed, name: &str) -> Result<()> {
         let mut command = plug_in_command(bed);
         command.args(["up", name, "--workers=1", "--timeout=3m", "--image", IMAGE]);
-        // The command lends its kubeconfig to this process, and ends with its standard input.
-        command.args(["--", "sh", "-c", "echo \"$KUBECONFIG\"; exec cat"]);
         let timeline = Timeline::start();
-        let mut up = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-        let mut lines = BufReader::new(up.stdout.take().context("up has no output")?).lines();
+        let mut up = job::Lender::start(command)?;
         let job = async {
-            let kubeconfig = lines.next_line().await?.context("up has not run its command")?;
-            timeline.mark("up runs its command");
-            reported(name, job::run(Path::new(&kubeconfig), &timeline).await);
+            reported(name, job::run(&up.kubeconfig(&timeline).await?, &timeline).await);
             Ok(())
         };
         let started = tokio::select! {
             result = Box::pin(job) => result,
-            end = timeline.follow(bed, name, timeline::starting) => end.and(Err(anyhow!("its pods are gone"))),
+            end = timeline.follow(&bed.admin, name, timeline::starting) => end.and(Err(anyhow!("its pods are gone"))),
         };
         self.start.push(timeline.finish());
         started?;
-        let end = async {
-            drop(up.stdin.take());
-            ensure!(up.wait().await?.success(), "up has failed");
-            Ok(())
-        };
-        self.deletion_with_worker.push(deletion(bed, name, end).await?);
+        self.deletion_with_worker.push(deletion(bed, name, up.end()).await?);
         Ok(())
     }
 }
@@ -98,7 +85,8 @@ impl Side {
 async fn deletion<T>(bed: &Bed, name: &str, delete: impl Future<Output = Result<T>>) -> Result<Figures> {
     let timeline = Timeline::start();
     let deleted = async { delete.await.map(|_| timeline.mark("the plug-in returns")) };
-    let gone = async { timeline.follow(bed, name, timeline::stopping).await.map(|()| timeline.mark(GONE)) };
+    let gone =
+        async { timeline.follow(&bed.admin, name, timeline::stopping).await.map(|()| timeline.mark(GONE)) };
     timeout(DELETION, async { tokio::try_join!(gone, deleted) }).await.context("its pods are not gone")??;
     Ok(timeline.finish())
 }

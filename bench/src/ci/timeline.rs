@@ -8,11 +8,11 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::runtime::watcher::{self, Event};
-use kube::{Api, ResourceExt as _};
+use kube::{Api, Client, ResourceExt as _};
 use reconcile::clock::now;
 use serde_json::{Value, json};
 
-use crate::ready::bed::{Bed, NAMESPACE};
+use crate::ready::bed::NAMESPACE;
 
 /// Named figures of one run.
 pub type Figures = BTreeMap<String, f64>;
@@ -48,8 +48,8 @@ impl Timeline {
     }
 
     /// Marks the states that a cluster's pods in the management cluster reach, and returns when the last one is gone.
-    pub async fn follow(&self, bed: &Bed, name: &str, states: fn(&Value) -> States) -> Result<()> {
-        let pods: Api<Pod> = Api::namespaced(bed.admin.clone(), NAMESPACE);
+    pub async fn follow(&self, admin: &Client, name: &str, states: fn(&Value) -> States) -> Result<()> {
+        let pods: Api<Pod> = Api::namespaced(admin.clone(), NAMESPACE);
         let config = watcher::Config::default().labels(&format!("cluster={name}"));
         let (mut events, mut left) = (watcher::watcher(pods, config).boxed(), BTreeSet::new());
         let role = |pod: &Pod| if pod.name_any().starts_with("kmc-") { "control plane" } else { "worker" };

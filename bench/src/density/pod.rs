@@ -1,5 +1,6 @@
 //! Reads what a pod uses from `/proc` and from its cgroup, of version 1 or 2.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -11,6 +12,7 @@ use kube::{Api, Client, ResourceExt as _};
 
 use super::WINDOW;
 use crate::ready::bed::{Bed, NAMESPACE};
+use crate::usage::Usage;
 
 const KIB: f64 = 1024.0;
 const MIB: f64 = KIB * KIB;
@@ -52,6 +54,8 @@ pub struct Sample {
     pub working_set: f64,
     /// Cores.
     pub cpu: f64,
+    /// The part of each process that has run all the time, by its ID.
+    pub cpu_of_processes: BTreeMap<i32, f64>,
     /// Of its containers.
     pub restarts: i32,
 }
@@ -74,13 +78,15 @@ pub async fn sample(admin: &Client, pods: &[Pod]) -> Result<Vec<Sample>> {
     let mut all = Vec::new();
     for pod in pods {
         let running = Running::of(pod)?;
-        all.push((running.cpu()?, Instant::now(), running));
+        all.push((running.cpu_of_processes()?, running.cpu()?, Instant::now(), running));
     }
     tokio::time::sleep(WINDOW).await;
     let mut samples = Vec::new();
-    for (pod, (before, since, running)) in pods.iter().zip(all) {
-        let cpu = (running.cpu()? - before) / since.elapsed().as_secs_f64();
-        samples.push(finish(admin, pod, &running, cpu).await?);
+    for (pod, (processes, before, since, running)) in pods.iter().zip(all) {
+        let (cpu, seconds) = (running.cpu()? - before, since.elapsed().as_secs_f64());
+        let part = |(pid, before)| Some((pid, (Usage::of(pid).ok()?.cpu - before) / seconds));
+        let cpu_of_processes = processes.into_iter().filter_map(part).collect();
+        samples.push(Sample { cpu_of_processes, ..finish(admin, pod, &running, cpu / seconds).await? });
     }
     Ok(samples)
 }
@@ -91,6 +97,7 @@ pub async fn finish(admin: &Client, pod: &Pod, running: &Running, cpu: f64) -> R
     let statuses = pods.get(&pod.name_any()).await?.status.and_then(|it| it.container_statuses);
     Ok(Sample {
         cpu,
+        cpu_of_processes: BTreeMap::new(),
         processes: running.processes()?,
         working_set: running.working_set()?,
         restarts: statuses.iter().flatten().map(|it| it.restart_count).sum(),
@@ -110,6 +117,10 @@ pub struct Running {
 }
 
 impl Running {
+    fn cpu_of_processes(&self) -> Result<Vec<(i32, f64)>> {
+        Ok(self.processes()?.iter().filter_map(|it| Some((it.pid, Usage::of(it.pid).ok()?.cpu))).collect())
+    }
+
     pub async fn find(bed: &Bed, name: &str) -> Result<Self> {
         Self::of(&get(bed, name).await?)
     }

@@ -19,6 +19,7 @@ use super::images::{Images, MARK};
 use super::side::Side;
 use super::{manager, store};
 use crate::bed_args::BedArgs;
+use crate::density::clusters::Image;
 use crate::density::pod::Running;
 use crate::ready::bed::NAMESPACE;
 use crate::scale::Storage;
@@ -34,6 +35,8 @@ pub struct Bed {
     pub images: Images,
     /// Of our clusters.
     pub storage: Storage,
+    /// With `Official`, our clusters name no image, and the manager chooses.
+    pub image: Image,
     /// The Deployment of our manager.
     pub manager: &'static str,
     is_kept: bool,
@@ -64,7 +67,7 @@ impl Bed {
             cluster.import(&image)?;
         }
         let (admin, images) = (cluster.client().await?, Images::start(&k0s).await?);
-        Ok(Self { cluster, admin, k0s, images, storage, manager, is_kept })
+        Ok(Self { cluster, admin, k0s, images, storage, image: Image::Unpacked, manager, is_kept })
     }
 
     /// Installs Kamaji, and waits until both managers admit clusters.

@@ -100,7 +100,7 @@ pub fn idle(all: &BTreeMap<Side, Idle>, plan: &Plan) -> String {
     table.row("the manager: CPU, m", 1, |it| it.manager_pod.cpu * 1000.0);
     table.row("the manager: restarts", 0, |it| it.manager_pod.restarts.into());
 
-    let head = "PSS per cluster, MiB: anonymous + files".to_owned();
+    let head = "for each cluster: anonymous + file PSS, MiB; CPU".to_owned();
     let mut profile = Table::new([head].into_iter().chain(all.keys().map(Side::to_string)));
     // Shells and the like would read 0 + 0.
     let large = all.values().flat_map(Idle::pods).flat_map(|pod| &pod.processes).filter(|it| it.pss() >= 1.0);
@@ -111,7 +111,11 @@ pub fn idle(all: &BTreeMap<Side, Idle>, plan: &Plan) -> String {
             };
             let settings =
                 idle.collectors.get(name)?.iter().map(|it| format!("{it}: ")).collect::<Vec<_>>().concat();
-            Some(format!("{settings}{:.0} + {:.0}", mean(|it| it.anonymous), mean(|it| it.files)))
+            let cpu = idle.per_cluster(|pod| {
+                let own = pod.processes.iter().filter(|it| program(&it.name) == name);
+                own.filter_map(|it| pod.cpu_of_processes.get(&it.pid)).sum::<f64>() * 1000.0
+            });
+            Some(format!("{settings}{:.0} + {:.0}; {cpu:.1} m", mean(|it| it.anonymous), mean(|it| it.files)))
         };
         profile.row(name, all.values().map(|it| describe(it).unwrap_or_default()));
     }
@@ -149,7 +153,7 @@ pub fn load(all: &BTreeMap<Side, Load>, plan: &Plan) -> String {
 }
 
 /// The figures that have targets, as far as they have been measured.
-pub fn targets(results: &Results) -> String {
+pub(super) fn targets(results: &Results) -> String {
     fn by_side<T>(all: &BTreeMap<Side, T>, figure: impl Fn(&T) -> f64) -> [f64; 3] {
         [Side::Ours, Side::Kamaji, Side::Equal].map(|side| all.get(&side).map_or(f64::NAN, &figure))
     }

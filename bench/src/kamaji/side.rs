@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::bed::{Bed, retry};
 use super::chart::SYSTEM;
 use super::store;
-use crate::density::clusters::{Image, Shape};
+use crate::density::clusters::Shape;
 use crate::ready::bed::NAMESPACE;
 use crate::ready::{moments, probe};
 
@@ -47,7 +47,7 @@ impl Side {
     pub fn cluster(self, bed: &Bed, name: &str) -> Value {
         if self != Self::Kamaji {
             let gogc = (self == Self::Equal).then_some(100);
-            let shape = Shape { image: Image::Unpacked, storage: bed.storage, gogc };
+            let shape = Shape { image: bed.image, storage: bed.storage, gogc };
             return shape.cluster(name, &bed.k0s.version, &json!({"type": "LoadBalancer"}));
         }
         let (registry, version) = (bed.images.prefix(), &bed.images.version);
