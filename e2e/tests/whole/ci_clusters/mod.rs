@@ -1,20 +1,21 @@
 //! Clusters for CI jobs with no setting that a user would not make. It needs real k0s, and restarts a manager.
 
+mod api_machinery;
+mod images;
 mod pool;
 
 use std::os::unix::fs::PermissionsExt as _;
 
 use anyhow::{Result, bail, ensure};
-use e2e::bed::NAMESPACE;
-use serde_json::json;
 
 use crate::recovery::create_namespace;
 use crate::recovery::snapshots::steps;
-use crate::support::{CLUSTER, POD, PlugIn, TestRun, answer, hosted_ready, kubectl};
+use crate::support::manual::{blocks, shell};
+use crate::support::{POD, PlugIn, TestRun, hosted_ready};
 use crate::warnings;
 
 pub const NAME: &str = "ci-clusters";
-const STEPS: &str = "namespaces,spec,pool,race,official-image";
+const STEPS: &str = "namespaces,class,spec,api-machinery,pool,old-spare,race,official-image,full-node";
 
 /// k0s registers the metrics API ten seconds after its start.
 const USES_THE_CLUSTER: &str = "kubectl run early --image 127.0.0.1:9/none
@@ -29,10 +30,14 @@ pub async fn serve_test_suites(shared: &TestRun) -> Result<()> {
     let user = &PlugIn::with_role(run, "edit").await?;
     let step = async |name: &str| match name {
         "namespaces" => namespaces_are_deleted_without_nodes(run, user).await,
+        "class" => the_readmes_cluster_deletes_a_namespace(run).await,
+        "api-machinery" => api_machinery::conforms_without_nodes(run, user).await,
+        "old-spare" => Box::pin(pool::neither_age_nor_clock_shortens_a_job(run, user)).await,
+        "full-node" => Box::pin(images::a_restricted_cluster_is_upgraded_on_a_full_node(run, user)).await,
         "spec" => a_part_of_the_spec_takes_effect(run, user).await,
         "pool" => Box::pin(pool::jobs_get_sound_spares_of_their_recipe(run, user)).await,
         "race" => Box::pin(pool::each_spare_goes_to_one_job(run, user)).await,
-        "official-image" => Box::pin(a_missing_image_gives_way(run, user)).await,
+        "official-image" => Box::pin(images::a_missing_image_gives_way(run, user)).await,
         _ => bail!("K0SMOTRON_ONLY: there is no step {name}; use {STEPS}"),
     };
     steps(run, STEPS, step).await
@@ -76,38 +81,11 @@ async fn a_part_of_the_spec_takes_effect(run: &TestRun, user: &PlugIn<'_>) -> Re
     Ok(())
 }
 
-/// The repository is that of `hack/install` on kind, where a missing tag looks like a registry that does not answer.
-async fn a_missing_image_gives_way(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
-    const REPOSITORY: &str = "localhost/k0smotron-k0s";
-    let choose = async |repository: &str| {
-        let (manager, variable) = (
-            "deployment/k0smotron-controller-manager-control-plane",
-            format!("K0SMOTRON_UNPACKED_K0S_IMAGE={repository}"),
-        );
-        kubectl(&run.kubeconfig(), &["set", "env", "-n", NAMESPACE, manager, &variable]).await?;
-        kubectl(&run.kubeconfig(), &["rollout", "status", "-n", NAMESPACE, manager]).await
-    };
-    let runs_official = async |version: &str| {
-        answer("the pod runs the official image", || async {
-            let image = run.get(POD, "kmc-light-0").await?["spec"]["containers"][0]["image"].take();
-            ensure!(
-                image == format!("{}:{}", api::defaults::K0S_IMAGE, k0s::image_tag(version)),
-                "it has {image}"
-            );
-            Ok(())
-        })
-        .await?;
-        hosted_ready(run, "light", 1, 1).await?;
-        run.until_event(CLUSTER, "light", "OfficialImage", &[REPOSITORY, &k0s::image_tag(version)]).await
-    };
-    choose(REPOSITORY).await?;
-    let next = run.next_version()?;
-    e2e::images::import_k0s(&run.bed.cluster, &next)?;
-    let _pulls = run.provokes("light", warnings::ANY);
-    user.output(&["up", "light"]).await?;
-    runs_official(run.version()).await?;
-    run.patch(CLUSTER, "light", json!({"spec": {"version": next.version}})).await?;
-    runs_official(&next.version).await?;
-    user.output(&["down", "light"]).await?;
-    choose("").await.map(drop)
+async fn the_readmes_cluster_deletes_a_namespace(run: &TestRun) -> Result<()> {
+    let script = blocks("README.md", "Create a cluster from a class", "sh run")?
+        .replace("templates/", &format!("{}/templates/", e2e::repo::root().display()))
+        .replace(api::defaults::K0S_VERSION, run.version())
+        .replace("kubectl get namespaces", &format!("sh -ec '{USES_THE_CLUSTER}'"));
+    ensure!(script.contains(USES_THE_CLUSTER), "README's command has changed");
+    shell(run, &run.folder("home")?, &[], &script).await
 }

@@ -1,12 +1,15 @@
 //! `kubectl k0smotron pool`, and the jobs that take its spares (H-173).
 
 use std::collections::BTreeSet;
+use std::process::Stdio;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
-use serde_json::json;
+use serde_json::{Value, json};
+use testbed::run::output;
 use tokio::process::Child;
+use tools::Tool;
 
 use super::write;
 use crate::support::{CLUSTER, POD, PlugIn, TestRun, answer, eventually, hosted_ready, kubectl, name};
@@ -68,6 +71,54 @@ pub async fn jobs_get_sound_spares_of_their_recipe(run: &TestRun, user: &PlugIn<
     let notes = job(&[], is_unused).await?;
     ensure!(notes.contains("has restarted") && !notes.contains(HIT), "{notes}");
     until_no_cluster_is_left(run).await
+}
+
+pub async fn neither_age_nor_clock_shortens_a_job(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
+    let (mut keeper, spares) = filled(run, user, 2, "10m").await?;
+    keeper.kill().await?;
+    backdate(run, &spares[0], 55)?;
+    testbed::debian::ensure(&["libfaketime"])?;
+    let library = format!("/usr/lib/{}-linux-gnu/faketime/libfaketime.so.1", std::env::consts::ARCH);
+    let script = "date +%s; kubectl create configmap mine; sleep 45; kubectl get configmap add-on mine";
+    let mut job = user.command(&["up", RECIPE, "--ttl=15s", "--", "sh", "-ec", script])?;
+    job.env("LD_PRELOAD", library).env("FAKETIME", "+2h").env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+    let ended = job.output().await?;
+    let (printed, notes) = (String::from_utf8(ended.stdout)?, String::from_utf8(ended.stderr)?);
+    ensure!(ended.status.success() && notes.contains(&format!("{} {HIT}", spares[0])), "{printed}\n{notes}");
+    let ahead =
+        printed.lines().next().unwrap_or_default().parse::<i64>()? - reconcile::clock::now().as_second();
+    ensure!(ahead > 3600, "the job's clock was only {ahead} s ahead");
+
+    // The command ends with its standard input.
+    let mut job = user.command(&["up", RECIPE, "--ttl=15s", "--", "cat"])?.stdin(Stdio::piped()).spawn()?;
+    run.until(CLUSTER, &spares[1], "the job has it", |it| {
+        it["metadata"]["labels"]["k0smotron.io/spare"] == "taken"
+    })
+    .await?;
+    job.kill().await?;
+    let killed = Instant::now();
+    until_no_cluster_is_left(run).await?;
+    ensure!(killed.elapsed().as_secs() < 300, "the spare has kept the keeper's time to live");
+    Ok(())
+}
+
+/// The API server lets nobody change the time of a creation, so this writes to its etcd.
+fn backdate(run: &TestRun, spare: &str, minutes: i64) -> Result<()> {
+    let key = format!("/registry/k0smotron.io/clusters/{}/{spare}", run.namespace);
+    let etcdctl = |args: &[&str]| {
+        let mut command = std::process::Command::new(tools::path(Tool::Etcdctl)?);
+        output(
+            command
+                .current_dir(run.bed.cluster.dir().join("etcd"))
+                .arg("--endpoints=unix://client:0")
+                .args(args),
+        )
+    };
+    let mut stored: Value = serde_json::from_str(&etcdctl(&["get", "--print-value-only", &key])?)?;
+    let created = reconcile::clock::now() - jiff::SignedDuration::from_mins(minutes);
+    stored["metadata"]["creationTimestamp"] = json!(format!("{created:.0}"));
+    stored["metadata"]["annotations"][api::time_to_live::DELETE_AFTER] = json!(format!("{}m", minutes + 10));
+    etcdctl(&["put", &key, &stored.to_string()]).map(drop)
 }
 
 pub async fn each_spare_goes_to_one_job(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {

@@ -2,6 +2,7 @@
 
 mod kept;
 mod many;
+mod plugin_image;
 mod suites;
 mod tutorial;
 
@@ -14,11 +15,13 @@ use crate::recovery::snapshots::steps;
 use crate::support::{CLUSTER, PlugIn, TestRun};
 
 pub const NAME: &str = "workers";
-pub const STEPS: &str = "refusal,tutorial,failure,metrics,spare,up,load,traffic,conformance,down,many";
+pub const STEPS: &str = "refusal,tutorial,failure,metrics,spare,helm,up,load,traffic,conformance,down,many";
 
 pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
     let run = &shared.within(NAME, shared.bed.k0s.clone())?;
     let registry = pod_workers::serve(&run.bed.cluster, &run.bed.k0s).await?;
+    pod_workers::import_recommended(&run.bed.cluster, &run.bed.k0s)?;
+    pod_workers::recommend(&run.bed.cluster, pod_workers::RECOMMENDED)?;
     let _checks = SourceChecks::start()?;
     enforce(run, "privileged").await?;
     let user = &PlugIn::with_role(run, "edit").await?;
@@ -28,6 +31,7 @@ pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
         "failure" => tutorial::a_failed_job_leaves_its_logs(run, user).await,
         "metrics" => suites::namespaces_are_deleted_as_workers_come_and_go(run, user).await,
         "spare" => suites::a_spare_has_the_keepers_images(run, user).await,
+        "helm" => suites::helms_own_chart_passes(run, user, &registry).await,
         "up" => kept::is_whole_at_once(run, user).await,
         "load" => kept::archives_are_loaded_or_refused(run, user).await,
         "traffic" => kept::pods_reach_each_other(run, user).await,
@@ -36,7 +40,8 @@ pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
         "many" => many::killed_jobs_leave_nothing(run, user).await,
         _ => bail!("K0SMOTRON_ONLY: there is no step {name}; use {STEPS}"),
     };
-    steps(run, STEPS, step).await
+    steps(run, STEPS, step).await?;
+    pod_workers::recommend(&run.bed.cluster, "")
 }
 
 async fn enforce(run: &TestRun, level: &str) -> Result<()> {

@@ -11,6 +11,7 @@ use testbed::image::BUSYBOX;
 use tools::Tool;
 
 use super::many::{nothing_was_added, traces};
+use super::plugin_image::{self, FOR_JOBS};
 use crate::support::manual::{blocks, shell};
 use crate::support::{PlugIn, TestRun, kubectl};
 
@@ -31,12 +32,15 @@ pub fn project(run: &TestRun) -> Result<PathBuf> {
     Ok(home)
 }
 
-/// GitHub's job runs with the tutorial's Role, and GitLab's with `edit`. The steps that install tools are left out.
+pub fn helm() -> Result<PathBuf> {
+    std::env::var_os("K0SMOTRON_HELM").map_or_else(|| tools::path(Tool::Helm), |it| Ok(it.into()))
+}
+
+/// GitHub's job and a keeper run with the tutorial's Role, and GitLab's job with `edit`. The jobs have the plugin only from its image.
 pub async fn jobs_pass_and_leave_nothing(shared: &TestRun) -> Result<()> {
     let (run, home) = (&shared.within("ci", shared.bed.k0s.clone())?, &project(shared)?);
-    let helm =
-        std::env::var_os("K0SMOTRON_HELM").map_or_else(|| tools::path(Tool::Helm), |it| Ok(it.into()))?;
-    std::os::unix::fs::symlink(helm, run.folder("project/bin")?.join("helm"))?;
+    plugin_image::build(run, home).await?;
+    std::os::unix::fs::symlink(helm()?, run.folder("project/bin")?.join("helm"))?;
     for heading in ["An account for the jobs", "Workers and your own image"] {
         shell(run, home, &[], &blocks(PAGE, heading, "sh run")?).await?;
     }
@@ -47,8 +51,9 @@ pub async fn jobs_pass_and_leave_nothing(shared: &TestRun) -> Result<()> {
         let before = traces(run).await?;
         let script = format!(
             "{BUILDAH}
-            export PATH=$PWD/bin:$PATH K0SMOTRON_K0S_IMAGE={IMAGE} K0SMOTRON_K0S_VERSION={} {variables}
-            rm -f app.tar
+            export PATH=$PWD/bin:${{PATH#*:}} K0SMOTRON_PLUGIN_IMAGE={FOR_JOBS} K0SMOTRON_K0S_VERSION={} {variables}
+            rm -rf app.tar plugin
+            if command -v cargo kubectl-k0smotron; then exit 1; fi
             (\n{}\n) | tee printed
             grep -q 'the webhook has labelled this pod' printed",
             run.version(),
@@ -60,19 +65,26 @@ pub async fn jobs_pass_and_leave_nothing(shared: &TestRun) -> Result<()> {
 
     let github = definition("GitHub Actions")?;
     let steps = github["jobs"]["e2e"]["steps"].as_array().context("the job has no steps")?.iter();
-    let commands = steps.filter(|it| it["name"] != "Install the plugin").filter_map(|it| it["run"].as_str());
+    let commands =
+        steps.filter_map(|it| it["run"].as_str()).flat_map(|it| [it, r#"PATH=$(cat "$GITHUB_PATH"):$PATH"#]);
     passes(
-        r#"KUBECONFIG=/dev/null RUNNER_TEMP=$PWD CI_KUBECONFIG="$(cat ci.kubeconfig)""#,
+        r#"KUBECONFIG=/dev/null RUNNER_TEMP=$PWD GITHUB_PATH=$PWD/path CI_KUBECONFIG="$(cat ci.kubeconfig)""#,
         commands.collect(),
     )
     .await?;
+    plugin_image::the_keeper_serves_a_job(run, home).await?;
 
     let edit = "kubectl delete rolebinding --all; kubectl create rolebinding jobs --clusterrole edit --serviceaccount ci:jobs";
     shell(run, home, &[], edit).await?;
     let gitlab = definition("GitLab CI")?;
     let commands =
         gitlab["e2e"]["script"].as_array().context("the job has no script")?.iter().filter_map(Value::as_str);
-    passes("KUBECONFIG=$PWD/ci.kubeconfig", commands.collect()).await?;
+    let text = |value: &Value| value.as_str().map(str::to_owned).context("the job `plugin` has changed");
+    let (image, script) = (text(&gitlab["plugin"]["image"])?, text(&gitlab["plugin"]["script"][0])?);
+    let first = format!(
+        r#"buildah run --volume "$PWD:/builds" --workingdir /builds "$(buildah from {image})" sh -ec '{script}'"#
+    );
+    passes("KUBECONFIG=$PWD/ci.kubeconfig", [&*first].into_iter().chain(commands).collect()).await?;
     kubectl(&run.kubeconfig(), &["delete", "namespace", "ci"]).await.map(drop)
 }
 

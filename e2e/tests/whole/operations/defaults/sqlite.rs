@@ -134,6 +134,9 @@ pub async fn stored_ones_stay_until_they_are_moved(run: &TestRun) -> Result<()> 
     a_lost_pod_has_no_empty_successor(run, "lost").await?;
 
     let user = PlugIn::with_role(run, "edit").await?;
+    // H-171. The pod is checked below.
+    let trial = "kubectl create namespace trial; kubectl delete namespace trial --timeout=30s";
+    user.output(&["connect", "bare", "--", "sh", "-ec", trial]).await?;
     for ((name, mut cluster, uid), census) in stored.into_iter().zip([bare, named]) {
         for verb in [&["apply"][..], &["apply", "--server-side", "--force-conflicts"], &["replace"]] {
             send(run, verb, &cluster).await?;
