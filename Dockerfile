@@ -17,8 +17,12 @@ FROM $BUILDER AS build
 # A Cargo profile: release, or quick for a trial.
 ARG PROFILE=release
 WORKDIR /src
-# With an explicit target, the flag does not reach procedural macros, which cannot be linked statically.
-ENV RUSTFLAGS=-Ctarget-feature=+crt-static CARGO_BUILD_TARGET=host-tuple
+# CI jobs copy the plugin to other systems. A static glibc would load the modules that their nsswitch.conf names, and crash.
+RUN echo '__attribute__((constructor)) static void only_built_in(void) { \
+      __nss_configure_lookup("hosts", "files dns"); __nss_configure_lookup("passwd", "files"); }' | \
+    cc -include nss.h -x c -c -fPIE -o /nss.o -
+# With an explicit target, the flags do not reach procedural macros, which cannot be linked statically.
+ENV RUSTFLAGS="-Ctarget-feature=+crt-static -Clink-arg=/nss.o -Clink-arg=-l:libc.a" CARGO_BUILD_TARGET=host-tuple
 COPY --from=skeleton /src .
 RUN cargo build --locked --profile "$PROFILE" --package manager --package snapshot --package cli
 COPY . .

@@ -132,7 +132,12 @@ jobs:
         digest=$(hack/push-image dist "$IMAGE")
         cosign sign --yes --recursive "$repository@$digest"
         printf 'repository=%s\ndigest=%s\n' "$repository" "$digest" >>"$GITHUB_OUTPUT"
-        digest=$(hack/push-image plugin-image "$repository-plugin:$GITHUB_REF_NAME")
+        # Its base changes from day to day, so a second run must not replace it.
+        plugin=$repository-plugin:$GITHUB_REF_NAME
+        if ! digest=$(skopeo inspect --format '{{.Digest}}' "docker://$plugin" 2>refusal); then
+          grep --extended-regexp '(manifest|name) unknown' refusal
+          digest=$(hack/push-image plugin-image "$plugin")
+        fi
         cosign sign --yes --recursive "$repository-plugin@$digest"
         skopeo copy --preserve-digests --digestfile pushed oci-archive:dist/k0smotron-components.tar.gz \
           "docker://$repository-components:$GITHUB_REF_NAME"

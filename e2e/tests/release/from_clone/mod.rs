@@ -54,12 +54,14 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     let user = &User::start().await?;
     let _registry = developer.joins(user).await?;
 
+    developer.has_the_bases_of_the_plugin().await?;
     let install = commands("README.md", "Install it in your cluster")?;
     let job = commands("README.md", "Give each CI job a cluster")?;
     let printed = developer.runs(&(install.replace(" --clusterctl", "") + &job))?;
     ensure!(printed.starts_with("Installing k0smotron (standalone) into context kind-bed"), "{printed}");
     ensure!(printed.contains("kube-node-lease"), "{printed}");
     prints(developer, IMAGES, "localhost/k0smotron:")?;
+    has_the_plugin(developer, user)?;
     user.progress.log("the image has come by kind, and the plugin from a path has made a cluster");
 
     let generation = "kubectl get deployments -n k0smotron -o jsonpath='{..metadata.generation}'";
@@ -101,6 +103,21 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     developer.runs(r#"kubectl patch deployment -n k0smotron k0smotron-controller-manager-bootstrap --type json \
         -p '[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--watch-filter=ours"}]'"#)?;
     refuses(developer, "hack/install --clusterctl", "K0SMOTRON_WATCH_FILTER=ours")
+}
+
+/// The keeper's default image is on the node, and its plugin finds a name whatever the system's modules are.
+fn has_the_plugin(developer: &Developer, user: &User) -> Result<()> {
+    let keeper = developer.runs("kubectl k0smotron pool --size 1 --dry-run --service-account jobs")?;
+    let image =
+        user.cluster.images()?.into_iter().find(|name| name.contains("-plugin:") && keeper.contains(name));
+    let run =
+        format!("docker run --rm --network none {}", image.context("the node lacks the keeper's image")?);
+    prints(developer, &format!("{run} kubectl"), "kubectl")?;
+    prints(
+        developer,
+        &format!("! {run} kubectl-k0smotron describe a --server https://localhost:9"),
+        "Connection refused",
+    )
 }
 
 /// H-143. The setting is removed in the end, because no cluster could run with the substitute for k0s.
