@@ -82,10 +82,12 @@ async fn a_part_of_the_spec_takes_effect(run: &TestRun, user: &PlugIn<'_>) -> Re
 }
 
 async fn the_readmes_cluster_deletes_a_namespace(run: &TestRun) -> Result<()> {
+    // Only `up` waits for the controller manager.
+    const ACCOUNT: &str = "kubectl wait --for=create serviceaccount/default";
     let script = blocks("README.md", "Create a cluster from a class", "sh run")?
         .replace("templates/", &format!("{}/templates/", e2e::repo::root().display()))
         .replace(api::defaults::K0S_VERSION, run.version())
-        .replace("kubectl get namespaces", &format!("sh -ec '{USES_THE_CLUSTER}'"));
+        .replace("kubectl get namespaces", &format!("sh -ec '{ACCOUNT}; {USES_THE_CLUSTER}'"));
     ensure!(script.contains(USES_THE_CLUSTER), "README's command has changed");
     shell(run, &run.folder("home")?, &[], &script).await
 }
