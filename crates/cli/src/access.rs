@@ -78,7 +78,15 @@ pub fn secret_value(secret: &Value, key: &str) -> Result<Vec<u8>> {
 }
 
 pub fn as_text(kubeconfig: &Kubeconfig) -> Result<String> {
-    Ok(kubeconfig.to_yaml()?.expose_str().unwrap_or_default().to_owned())
+    in_namespace(kubeconfig, None)
+}
+
+/// The context always names a namespace, because in a pod kubectl would otherwise use the pod's, which this cluster lacks.
+pub fn in_namespace(kubeconfig: &Kubeconfig, namespace: Option<&str>) -> Result<String> {
+    let mut file: Value = serde_saphyr::from_str(kubeconfig.to_yaml()?.expose_str().unwrap_or_default())?;
+    file["contexts"][0]["context"]["namespace"] = namespace.unwrap_or("default").into();
+    let on_one_line = serde_saphyr::ser_options! { prefer_block_scalars: false };
+    Ok(serde_saphyr::to_string_with_options(&file, on_one_line)?)
 }
 
 /// The same cluster at another address. The certificate of the server must still have the usual name.
@@ -188,6 +196,14 @@ mod tests {
             with_user(&json!({"token": "t", "tokenFile": "/evil", "exec": {"command": "evil"}})).unwrap();
         assert!(!as_text(&read).unwrap().contains("evil"));
         assert!(with_user(&json!({"exec": {"command": "evil"}})).is_err());
+    }
+
+    #[test]
+    fn a_command_in_a_pod_does_not_inherit_the_pods_namespace() {
+        let file =
+            temporary_file(&with_user(&json!({"token": "t"})).unwrap(), &std::env::temp_dir()).unwrap();
+        let contexts = kube::config::Kubeconfig::read_from(&file).unwrap().contexts;
+        assert_eq!(json!(contexts)[0]["context"]["namespace"], "default");
     }
 
     #[test]

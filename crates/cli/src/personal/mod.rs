@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use pki::{Credentials, Kubeconfig, SecretBytes};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::find::{Target, find};
 use crate::management::Management;
@@ -137,11 +137,5 @@ fn file(
     let user = format!("{holder}@{cluster}");
     let personal =
         Kubeconfig { context: user.clone(), user, credentials: Credentials::Token(token), ..admin.clone() };
-    let mut file: Value =
-        serde_saphyr::from_str(&access::as_text(&access::renamed(personal, context_name))?)?;
-    if let Some(namespace) = &grant.namespace {
-        file["contexts"][0]["context"]["namespace"] = json!(namespace);
-    }
-    let on_one_line = serde_saphyr::ser_options! { prefer_block_scalars: false };
-    Ok(serde_saphyr::to_string_with_options(&file, on_one_line)?)
+    access::in_namespace(&access::renamed(personal, context_name), grant.namespace.as_deref())
 }

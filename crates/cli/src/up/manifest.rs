@@ -87,7 +87,7 @@ fn spec(Recipe { options, spec: part, .. }: &Recipe<'_>, is_disposable: bool) ->
     }
     ensure!(options.workers > 0 || options.load.is_empty(), "--load needs workers; add --workers 1");
     if is_disposable && ["storage", "persistence", "replicas"].iter().all(|field| part[field].is_null()) {
-        lean::apply(&mut spec, options.workers > 0);
+        lean::apply(&mut spec);
     }
     spec_file::overlay(&mut spec, part);
     let restricted = options.restricted.then_some("Restricted");

@@ -1,6 +1,7 @@
 //! Runs commands as a reader of the manual would.
 
 use std::path::Path;
+use std::process::Stdio;
 
 use anyhow::{Result, ensure};
 use testbed::manual::Page;
@@ -50,6 +51,6 @@ pub fn bash(run: &TestRun, home: &Path, more: &[Tool], script: &str) -> Result<C
         .current_dir(home)
         .env_clear();
     shell.env("PATH", std::env::join_paths(folders)?).env("HOME", home).env("KUBECONFIG", run.kubeconfig());
-    shell.env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true").kill_on_drop(true);
+    shell.env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true").stdin(Stdio::null()).kill_on_drop(true);
     Ok(shell)
 }
