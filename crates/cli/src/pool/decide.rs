@@ -53,7 +53,7 @@ pub fn decide(policy: &Policy, spares: &[Fact], starting: usize) -> (Vec<Step>, 
         }
         if surplus > 0 {
             surplus -= 1;
-            return Step::Discard("the pool has enough newer ones");
+            return Step::Discard("the pool has more than its size");
         }
         kept += 1;
         has_old |= spare.age >= policy.max_age;

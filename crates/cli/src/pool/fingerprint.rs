@@ -62,7 +62,7 @@ impl Fingerprint {
             // The workers are a part of the spec, too.
             (
                 self.spec != other.spec && self.workers == other.workers,
-                "the spec (--spec, --version, --image, --expose, --restricted or the plugin's version)",
+                "the spec (--spec, --version, --image, --expose, --restricted, their K0SMOTRON_ variables, or the plugin's version)",
             ),
             (self.prepare != other.prepare, "the script of --prepare"),
             (self.key != other.key, "--key"),

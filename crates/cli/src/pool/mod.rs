@@ -68,6 +68,12 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     let keeper = Keeper { management, options, recipe, fingerprint, id: spare::new_holder() };
     // What fails here would fail for ever.
     load::open(&options.recipe.load)?;
+    if options.policy.size == 0 && keeper.list(FREE).await?.is_empty() {
+        output::note(&format!(
+            "Namespace {} has no spare with this recipe. To delete those of a keeper, repeat its options.",
+            management.namespace
+        ));
+    }
     keeper.tend(0).await?;
     if options.policy.size == 0 {
         return Ok(());

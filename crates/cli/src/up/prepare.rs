@@ -19,6 +19,11 @@ impl Script {
     pub fn read(path: &Path) -> Result<Self> {
         let read = || {
             let content = std::fs::read(path)?;
+            #[cfg(unix)]
+            ensure!(
+                std::os::unix::fs::MetadataExt::mode(&path.metadata()?) & 0o111 != 0,
+                "it is not executable; run `chmod +x` on it"
+            );
             // Without a folder, the name would be looked up in PATH.
             check(&content).and(Ok(Self { path: std::path::absolute(path)?, content }))
         };
@@ -60,6 +65,13 @@ fn check(content: &[u8]) -> Result<()> {
         "its lines end with CRLF, which no shell reads; save it with LF"
     );
     Ok(())
+}
+
+#[cfg(unix)]
+#[test]
+fn a_script_that_cannot_be_run_is_refused_before_a_cluster_starts() {
+    let error = Script::read(tempfile::NamedTempFile::new().unwrap().path()).err().unwrap();
+    assert!(format!("{error:#}").contains("chmod +x"), "{error:#}");
 }
 
 #[cfg(unix)]
