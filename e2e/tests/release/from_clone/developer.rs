@@ -116,11 +116,12 @@ impl Developer {
     /// Gives the engine substitutes for the images that `images/plugin/Dockerfile` names. They have no C library, and
     /// name a module for names that does not exist.
     pub async fn has_the_bases_of_the_plugin(&self) -> Result<()> {
+        const AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
         let file = fs::read_to_string(repo::root().join("images/plugin/Dockerfile"))?;
         for name in file.lines().filter_map(|line| line.strip_prefix("FROM ")?.split(' ').next()) {
             let image = e2e::images::with_busybox(name)?
                 .text("/bin/kubectl", "#!/bin/sh\necho kubectl", 0o755)
-                .text("/etc/ssl/certs/ca-certificates.crt", "", 0o644)
+                .file(Path::new(AUTHORITIES), AUTHORITIES, 0o644)
                 .text("/etc/nsswitch.conf", "hosts: absent\n", 0o644);
             self.engine.docker(&["load", "--input", &image.build_cached()?.to_string_lossy()]).await?;
         }
