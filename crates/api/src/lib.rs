@@ -8,6 +8,7 @@
 //! This crate has no client, no clock and no controllers.
 
 pub mod admission;
+pub mod auxiliary_pod;
 pub mod backup;
 mod cel;
 pub mod control_plane;

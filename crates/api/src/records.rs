@@ -39,6 +39,15 @@ pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 /// On the PVCs of a hosted database, and on the ConfigMap that names their owner to the pods: a [`DataMark`] as JSON.
 pub const DATA_MARK: &str = "k0smotron.io/data-mark";
 
+/// On the pod template of a hosted control plane or its etcd, and so on its pods: the image before admission has changed it.
+pub const IMAGE: &str = "k0smotron.io/image";
+
+/// The image that the manager has given to the main container of a pod or a pod template (H-175).
+pub fn image_of(pod: &serde_json::Value) -> Option<&str> {
+    let written = || crate::auxiliary_pod::main_container(&pod["spec"])["image"].as_str();
+    pod["metadata"]["annotations"][IMAGE].as_str().or_else(written)
+}
+
 /// Whose data it is, and what can open it (H-166, H-167).
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct DataMark {

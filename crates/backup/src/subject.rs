@@ -1,5 +1,7 @@
 //! A control plane of either kind, as far as schedule and retention depend on it.
 
+use std::collections::BTreeMap;
+
 use api::Snapshot;
 use api::backup::Backup;
 use api::defaults::BackupSource;
@@ -16,6 +18,8 @@ use snapshot_access::{ControlPlane, is_ready};
 pub struct Subject {
     pub namespace: String,
     pub cluster: String,
+    /// Jobs get them if there is no StatefulSet to take them from.
+    pub labels: BTreeMap<String, String>,
     /// Older Snapshots with its name may be those of another cluster.
     pub created: Timestamp,
     pub backup: Option<Backup>,
@@ -82,6 +86,7 @@ impl Subject {
             restored_at,
             restored_to: None,
             untried_since: untried.map(|it| it.last_transition_time.0),
+            labels: control_plane.labels().clone(),
             namespace: control_plane.namespace().unwrap_or_default(),
             cluster: control_plane.cluster_name().unwrap_or_default().to_owned(),
             created: control_plane.creation_timestamp().map_or_default(|time| time.0),

@@ -438,6 +438,9 @@ records:
 - k0smotron.io/unhealthy-since
 - k0smotron.io/unpacked-k0s-image
 - k0smotron.io/missing-k0s-image
+- k0smotron.io/image
+- k0smotron.io/claim-templates
+- k0smotron.io/pod-refusal
 - k0smotron.io/recipe
 - k0smotron.io/recipe-parts
 - k0smotron.io/spare

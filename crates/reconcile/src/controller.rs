@@ -162,6 +162,11 @@ impl<K> Reconcile<K> {
         Self { writer: Arc::new(self.writer.to(context)), ..self.clone() }
     }
 
+    /// The client for the cluster to which its writes go.
+    pub fn client(&self) -> &kube::Client {
+        self.writer.context.client()
+    }
+
     /// Applies an object; `true` if that changed something.
     pub async fn apply(&self, object: &kube::api::DynamicObject) -> anyhow::Result<bool> {
         self.writer.apply(object).await

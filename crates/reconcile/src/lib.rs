@@ -9,6 +9,7 @@
 //! Does not know k0s, and of the kinds of k0smotron only which one stands for a cluster. Of Cluster API it knows only how
 //! an object is paused, how one is validated, and how a reference leads to one.
 
+mod admission;
 mod cache;
 mod carry_out;
 mod client;
@@ -56,6 +57,7 @@ mod unreadable;
 mod watching;
 mod writer;
 
+pub use admission::{first_admitted, pods_of};
 pub use cache::index::Index;
 pub use cache::{Cache, Select, nothing};
 pub use client::client;

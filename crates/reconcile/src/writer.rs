@@ -29,7 +29,7 @@ use crate::stored::Stored;
 /// The writes of one reconcile. Clones share what they record.
 #[derive(Clone)]
 pub(crate) struct Writer {
-    context: Context,
+    pub(crate) context: Context,
     controller: &'static str,
     manager: FieldManager,
     expected: Arc<Mutex<Vec<Expected>>>,

@@ -6,11 +6,12 @@ use anyhow::Context as _;
 use api::hosted::PodUser;
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{Namespace, Pod, PodSpec, Secret};
+use k8s_openapi::api::core::v1::{Namespace, Pod, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{ApiResource, ListParams};
 use kube::{Api, Client, ResourceExt as _};
 use reconcile::{Cache, Context, Entry, Key, ObjectId, Primary, Reconcile, Triggers, read_secret};
+use serde_json::Value;
 use snapshot_jobs::{JobFacts, LABEL, Objects, Outcome, Placement, PodFacts, outcome};
 
 use crate::Snapshots;
@@ -93,21 +94,16 @@ impl Snapshots {
         self.jobs.find_in(namespace, owners, &[owner_uid]).iter().map(|job| job.name().to_owned()).collect()
     }
 
-    /// Where a Job runs, given the pod of a hosted database.
-    pub fn placement(&self, database: Option<&PodSpec>) -> Placement {
-        database.map_or_default(Placement::like).with_pull_secrets(self.context.job_pull_secrets())
+    /// Where a Job runs, given the StatefulSet of a hosted database, or else only the labels of a control plane.
+    pub fn placement(&self, model: Value) -> Placement {
+        Placement::like(model).with_pull_secrets(self.context.job_pull_secrets())
     }
 
     /// The same in a namespace of this cluster. A Job that outlives its database still needs a user that OpenShift admits
     /// there (H-132).
-    pub async fn placement_in(
-        &self,
-        place: &Context,
-        namespace: &str,
-        database: Option<&PodSpec>,
-    ) -> Placement {
-        let placement = self.placement(database);
-        if database.is_some() {
+    pub async fn placement_in(&self, place: &Context, namespace: &str, model: Value) -> Placement {
+        let placement = self.placement(model);
+        if placement.database().is_object() {
             return placement;
         }
         // Roles of earlier releases and of hosting clusters need not allow this.
@@ -151,6 +147,13 @@ impl Snapshots {
 /// Creates a Job that does not exist. Its Secret is applied, because one that a crash has left has outdated URLs.
 pub async fn start_job<K>(reconcile: &Reconcile<K>, objects: Objects) -> anyhow::Result<bool> {
     reconcile.apply(&objects.secret).await?;
+    create_job(reconcile, objects).await
+}
+
+/// Creates only the Job, with the first of its pod templates that the namespace admits (H-174).
+pub async fn create_job<K>(reconcile: &Reconcile<K>, mut objects: Objects) -> anyhow::Result<bool> {
+    let pods = reconcile::pods_of(("batch/v1", "Job"), &objects.job.name_any(), &objects.templates);
+    objects.choose(reconcile::first_admitted(reconcile.client(), &reconcile.key.namespace, &pods).await);
     reconcile.create(&objects.job).await
 }
 

@@ -29,7 +29,7 @@ use serde_json::json;
 use snapshot_jobs::{JobFacts, PodFacts};
 
 pub use control_plane::{ControlPlane, backup_ready};
-pub use jobs::{JobState, remove_job, remove_task, start_job};
+pub use jobs::{JobState, create_job, remove_job, remove_task, start_job};
 pub use readiness::TAKEN_WITH;
 pub use sealing::{seal, unseal};
 pub use secrets::{Opened, storage};

@@ -19,5 +19,8 @@ pub use work::{File, Source, Volume, Work};
 /// Every Job, its pod and its Secret have this label, with the value `true`.
 pub const LABEL: &str = "k0smotron.io/snapshot-job";
 
+/// Annotation of a Job: what the namespace has had against its pod in a dry run.
+const REFUSAL: &str = "k0smotron.io/pod-refusal";
+
 /// The container whose termination message is the report.
 pub const CONTAINER: &str = "snapshot";

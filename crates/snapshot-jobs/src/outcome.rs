@@ -5,11 +5,11 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ContainerState, Pod, PodStatus};
 use snapshot_format::{Cause, Failure, Report, read_message};
 
-use crate::CONTAINER;
 use crate::pod::TOOLS_CONTAINER;
 use crate::request::DEADLINE;
+use crate::{CONTAINER, REFUSAL};
 
-/// A pod that admission refuses leaves no trace in the Job's status, so only time tells.
+/// A pod that admission refuses leaves no trace in the Job's status, and a dry run is no proof, so time decides.
 const TIME_TO_CREATE: SignedDuration = SignedDuration::from_mins(2);
 /// Enough to add a node, attach a volume and pull two images.
 const TIME_TO_START: SignedDuration = SignedDuration::from_mins(10);
@@ -53,6 +53,7 @@ pub struct JobFacts {
     uid: String,
     created: Timestamp,
     had_pod: bool,
+    refusal: Option<String>,
     ended: Option<Timestamp>,
     timed_out: bool,
     /// The session of its URLs has shortened its deadline.
@@ -74,6 +75,7 @@ impl JobFacts {
             name: job.metadata.name.clone().unwrap_or_default(),
             uid: job.metadata.uid.clone().unwrap_or_default(),
             created,
+            refusal: job.metadata.annotations.as_ref().and_then(|all| all.get(REFUSAL)).cloned(),
             had_pod: counts.any(|count| count > Some(0)),
             ended: end.map(|it| it.last_transition_time.as_ref().map_or(created, |time| time.0)),
             timed_out: end.is_some_and(|it| it.reason.as_deref() == Some("DeadlineExceeded")),
@@ -206,7 +208,11 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
             format!("Job {name} has ended, but its pod has not reported"),
         ),
         (None, None) if !job.had_pod => {
-            (job.created, TIME_TO_CREATE, Cause::PodRefused, format!("Job {name} has no pod"))
+            let message = match &job.refusal {
+                Some(why) => format!("the pod of Job {name} is refused: {why}"),
+                None => format!("Job {name} has no pod, and its events tell why"),
+            };
+            (job.created, TIME_TO_CREATE, Cause::PodRefused, message)
         }
         (None, Some(PodFacts { failed_pull: Some((why, lasts)), .. })) => (
             job.created.min(now),

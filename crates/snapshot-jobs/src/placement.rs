@@ -1,27 +1,22 @@
-//! What a Job takes over from the pod of the database.
+//! What a Job takes over from the StatefulSet of the database.
 
-use k8s_openapi::api::core::v1::PodSpec;
-use serde::{Deserialize, Serialize};
+use api::auxiliary_pod::main_container;
 use serde_json::{Value, json};
 
 /// Where a pod may run, and as whom. A new PVC binds where its first pod runs, so that must suit the database.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
-    /// Fields of a pod spec.
+    /// The StatefulSet of the database. A control plane on machines has only labels to pass on.
+    pub(crate) model: Value,
+    /// Fields of the pod spec that not every auxiliary pod takes over.
     pub(crate) spec: Value,
-    /// A quota may demand limits, and those of the database are enough for its tools.
-    pub(crate) limits: Value,
-    /// What else decides whether the database fits on a node.
-    #[serde(default)]
-    pub(crate) room: Value,
 }
 
 impl Placement {
-    /// Like this pod or template of a database.
-    pub fn like(pod: &PodSpec) -> Self {
-        let named = pod.containers.iter().find(|it| matches!(it.name.as_str(), "etcd" | "controller"));
-        let container = json!(named.or(pod.containers.first()));
-        let shared = json!(pod.security_context);
+    /// Like this StatefulSet.
+    pub fn like(model: Value) -> Self {
+        let pod = &model["spec"]["template"]["spec"];
+        let (own, shared) = (&main_container(pod)["securityContext"], &pod["securityContext"]);
         let security = [
             "runAsUser",
             "runAsGroup",
@@ -30,28 +25,18 @@ impl Placement {
             "supplementalGroups",
             "seLinuxOptions",
         ]
-        .map(|field| (field, container["securityContext"].get(field).unwrap_or(&shared[field]).clone()));
+        .map(|field| (field, own.get(field).unwrap_or(&shared[field]).clone()));
         let spec = json!({
-            "nodeSelector": pod.node_selector,
-            "affinity": pod.affinity.as_ref().and_then(|it| it.node_affinity.as_ref()).map(|it| json!({"nodeAffinity": it})),
-            "tolerations": pod.tolerations,
-            "imagePullSecrets": pod.image_pull_secrets,
-            // Admission writes this name into pods, and the tenant policy allows none in a template.
-            "serviceAccountName": pod.service_account_name.as_ref().filter(|name| *name != "default"),
-            "priorityClassName": pod.priority_class_name,
-            "runtimeClassName": pod.runtime_class_name,
-            "hostUsers": pod.host_users,
+            "imagePullSecrets": pod["imagePullSecrets"],
+            "hostUsers": pod["hostUsers"],
             "securityContext": Value::from_iter(security),
         });
-        let limits =
-            container["resources"].get("limits").map(|it| json!({"cpu": it["cpu"], "memory": it["memory"]}));
-        let affinity = json!(pod.affinity);
-        let room = json!({
-            "requests": container["resources"]["requests"],
-            "podAntiAffinity": affinity["podAntiAffinity"],
-            "topologySpreadConstraints": pod.topology_spread_constraints,
-        });
-        Self { spec: without_nulls(spec), limits: json!(limits), room }
+        Self { spec: without_nulls(spec), model }
+    }
+
+    /// The pod spec of the database; null if there is none.
+    pub fn database(&self) -> &Value {
+        &self.model["spec"]["template"]["spec"]
     }
 
     /// As this user and group, for a Job that has no database to take them from.

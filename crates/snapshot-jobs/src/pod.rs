@@ -1,5 +1,6 @@
 //! The pod of a Job.
 
+use api::auxiliary_pod::{self, main_container};
 use serde_json::{Value, json};
 
 use crate::placement::without_nulls;
@@ -20,6 +21,11 @@ const COPY_TOOLS: &str = r#"for tool in etcdctl etcdutl; do
   cp "$path" "$0"
 done"#;
 
+/// The value of the labels `component` and `app.kubernetes.io/component`.
+pub const COMPONENT: &str = "snapshot-job";
+/// The CPU and the memory that are enough for any Job. The files of a large database count only as cache.
+const NEEDS: (&str, &str) = ("250m", "512Mi");
+
 /// The user and group of the etcd image.
 const USER: i64 = 1001;
 
@@ -28,7 +34,14 @@ struct Pod {
     container: Value,
 }
 
-pub fn spec(request: &Request<'_>, work: &Work<'_>) -> Value {
+/// The pod template with these labels, followed by its variants for a namespace that refuses it.
+pub fn templates(request: &Request<'_>, work: &Work<'_>, labels: &Value) -> Vec<Value> {
+    let (own, model) =
+        (json!({"metadata": {"labels": labels}, "spec": spec(request, work)}), &request.placement.model);
+    auxiliary_pod::variants(auxiliary_pod::template(model, COMPONENT, own), model, NEEDS)
+}
+
+fn spec(request: &Request<'_>, work: &Work<'_>) -> Value {
     let mut pod = Pod::new(request);
     if work.needs_etcd_tools() {
         pod.mount("tools", TOOLS, json!({"emptyDir": {}}));
@@ -38,10 +51,10 @@ pub fn spec(request: &Request<'_>, work: &Work<'_>) -> Value {
         pod.spec["initContainers"] = json!([init]);
     }
     match work {
-        Work::Take { source, .. } => pod.attach(source),
-        Work::FillEtcd { claim, .. } => pod.bind(claim, &request.placement.room),
+        Work::Take { source, .. } => pod.attach(source, request.placement.database()),
+        Work::FillEtcd { claim, .. } => pod.bind(claim, request.placement.database()),
         Work::FillSqlite { claim, .. } => {
-            pod.bind(claim, &request.placement.room);
+            pod.bind(claim, request.placement.database());
             pod.run_like_k0s();
         }
         _ => {}
@@ -55,12 +68,15 @@ pub fn spec(request: &Request<'_>, work: &Work<'_>) -> Value {
 }
 
 fn container(request: &Request<'_>, name: &str, image: &str) -> Value {
+    // A quota may demand limits, and those of the database are enough for its tools.
+    let limits = main_container(request.placement.database())["resources"].get("limits");
+    let limits = limits.map(|it| json!({"cpu": it["cpu"], "memory": it["memory"]}));
     json!({
         "name": name,
         "image": image,
         "imagePullPolicy": "IfNotPresent",
         "terminationMessagePolicy": "FallbackToLogsOnError",
-        "resources": {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": request.placement.limits},
+        "resources": {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": limits},
         "securityContext": {"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}},
     })
 }
@@ -85,16 +101,17 @@ impl Pod {
     }
 
     /// A local volume stays on this pod's node, so the pod asks for all that the database will.
-    fn bind(&mut self, claim: &str, room: &Value) {
+    fn bind(&mut self, claim: &str, database: &Value) {
         self.mount("data", DATA, of_claim(claim));
-        self.spec["topologySpreadConstraints"] = room["topologySpreadConstraints"].clone();
-        if room["podAntiAffinity"].is_object() {
-            self.spec["affinity"]["podAntiAffinity"] = room["podAntiAffinity"].clone();
+        self.spec["topologySpreadConstraints"] = database["topologySpreadConstraints"].clone();
+        if let Some(apart) = database["affinity"].get("podAntiAffinity") {
+            self.spec["affinity"]["podAntiAffinity"] = apart.clone();
         }
         let resources = &mut self.container["resources"];
         for name in ["cpu", "memory"] {
             // A limit without a request is the request.
-            let amounts = [&room["requests"][name], &resources["limits"][name]];
+            let amounts =
+                [&main_container(database)["resources"]["requests"][name], &resources["limits"][name]];
             let amount = amounts.into_iter().find(|it| !it.is_null()).cloned();
             if let Some(amount) = amount {
                 resources["requests"][name] = amount;
@@ -102,7 +119,7 @@ impl Pod {
         }
     }
 
-    fn attach(&mut self, source: &Source) {
+    fn attach(&mut self, source: &Source, database: &Value) {
         match source {
             Source::HostedEtcd { ca_secret, client_secret, .. } => {
                 let pair = ["tls.crt", "tls.key"].map(|key| json!({"key": key, "path": key}));
@@ -120,7 +137,7 @@ impl Pod {
                 self.mount("data", DATA, volume);
                 self.run_like_k0s();
                 if let Some(node) = node {
-                    self.run_beside_database(node);
+                    self.run_beside_database(node, database);
                 }
             }
             Source::NodeEtcd { node, data_dir } => {
@@ -164,9 +181,10 @@ impl Pod {
     }
 
     /// By affinity, because the tenant policy forbids `nodeName`. The database stays on a node that is cordoned.
-    fn run_beside_database(&mut self, node: &str) {
+    fn run_beside_database(&mut self, node: &str, database: &Value) {
         let term = json!({"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]});
         self.spec["affinity"] = json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}});
+        self.spec["tolerations"] = database["tolerations"].clone();
         push(
             &mut self.spec["tolerations"],
             json!({"key": "node.kubernetes.io/unschedulable", "operator": "Exists"}),

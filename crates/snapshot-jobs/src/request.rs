@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use api::auxiliary_pod;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -14,7 +15,7 @@ use snapshot_format::task::{Action, Database, Stored, Target, Task};
 use snapshot_format::{Hidden, Method, Store, manifest_path};
 
 use crate::pod::{self, CERTIFICATES, DATA, SCRATCH, TASK, TASK_KEY};
-use crate::{File, LABEL, Placement, Source, Work};
+use crate::{File, LABEL, Placement, REFUSAL, Source, Work};
 
 /// Enough to upload and download the largest file at 3 MiB/s.
 pub(crate) const DEADLINE: Duration = Duration::from_hours(1);
@@ -32,8 +33,6 @@ pub struct Request<'a> {
     pub name: &'a str,
     /// Their namespace.
     pub namespace: &'a str,
-    /// Labels for both and for the pod. No Service or budget of a cluster may select them.
-    pub labels: BTreeMap<String, String>,
     /// The owner of both.
     pub owner: Option<OwnerReference>,
     /// The manager image.
@@ -55,9 +54,17 @@ pub struct Objects {
     pub secret: DynamicObject,
     /// The Job.
     pub job: DynamicObject,
+    /// The Job's pod template, followed by its variants for a namespace that refuses it.
+    pub templates: Vec<Value>,
 }
 
 impl Objects {
+    /// Gives the Job the template with this index, and records why the namespace is expected to refuse it.
+    pub fn choose(&mut self, (index, refusal): (usize, Option<String>)) {
+        self.job.data["spec"]["template"] = self.templates[index].clone();
+        self.job.metadata.annotations = refusal.map(|why| [(REFUSAL.to_owned(), why)].into());
+    }
+
     /// Adds the PEM files with which the Job reads [`Source::RemoteEtcd`].
     pub fn add_etcd_client(&mut self, ca: &[u8], certificate: &[u8], key: &[u8]) {
         for (name, content) in [("ca.crt", ca), ("tls.crt", certificate), ("tls.key", key)] {
@@ -89,19 +96,19 @@ impl Request<'_> {
         let task = BASE64_STANDARD.encode(json!(self.task(work)).to_string());
         let secret = self.object("v1", "Secret", json!({"type": "Opaque", "data": {TASK_KEY: task}}));
         let urls_last = self.store.lifetime(self.signed_at, URL_LIFETIME);
+        let templates = pod::templates(self, work, &json!(secret.metadata.labels));
         let body = json!({"spec": {
             "backoffLimit": 0,
             "activeDeadlineSeconds": DEADLINE.min(urls_last.saturating_sub(BEFORE_SESSION_ENDS)).as_secs(),
-            "template": {"metadata": {"labels": secret.metadata.labels}, "spec": pod::spec(self, work)},
+            "template": templates.first(),
         }});
-        let mut job = self.object("batch/v1", "Job", body);
-        // The tenant policy selects by this label.
-        job.metadata.labels.get_or_insert_default().insert("app".to_owned(), "k0smotron".to_owned());
-        Objects { secret, job }
+        Objects { secret, job: self.object("batch/v1", "Job", body), templates }
     }
 
     fn object(&self, api_version: &str, kind: &str, data: Value) -> DynamicObject {
-        let mut labels = self.labels.clone();
+        // The tenant policy selects Jobs by one of these, `app`.
+        let labels = auxiliary_pod::labels(&self.placement.model, pod::COMPONENT);
+        let mut labels: BTreeMap<_, _> = serde_json::from_value(labels).unwrap_or_default();
         labels.insert(LABEL.to_owned(), "true".to_owned());
         // A restored Job would overwrite its finished file, and the scratch volume has the database in plain text.
         labels.insert("velero.io/exclude-from-backup".to_owned(), "true".to_owned());

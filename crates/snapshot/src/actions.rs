@@ -8,6 +8,7 @@ use snapshot_format::{Cause, Failure, FileKey, Hidden, Report, Storage};
 
 use crate::bucket::Bucket;
 use crate::disk::At as _;
+use crate::retry::retry;
 use crate::{Result, archive, etcd, openssl, relay, sqlite, volume};
 
 struct Job<'a> {
@@ -62,12 +63,15 @@ impl Job<'_> {
     ) -> Result<Report> {
         eprintln!("reading the database");
         let (storage, etcd_version) = match database {
-            Database::Etcd { endpoints, certificates } => {
-                (Storage::Etcd, etcd::save(endpoints, certificates, &self.plain)?)
-            }
+            Database::Etcd { endpoints, certificates } => (
+                Storage::Etcd,
+                retry(&[Cause::DatabaseUnavailable], || etcd::save(endpoints, certificates, &self.plain))?,
+            ),
             Database::RemoteEtcd { addresses, certificates } => (
                 Storage::Etcd,
-                relay::to_etcd(addresses, |endpoints| etcd::save(endpoints, certificates, &self.plain))?,
+                retry(&[Cause::EtcdUnreachable], || {
+                    relay::to_etcd(addresses, |endpoints| etcd::save(endpoints, certificates, &self.plain))
+                })?,
             ),
             Database::Sqlite(path) => sqlite::save(path, &self.plain).map(|()| (Storage::Sqlite, None))?,
         };

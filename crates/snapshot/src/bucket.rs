@@ -15,16 +15,17 @@ use ureq::unversioned::resolver::DefaultResolver;
 use ureq::{Agent, Body, Proxy};
 
 use crate::disk::{self, At as _};
+use crate::retry::retry;
 use crate::route::Route;
 use crate::{Result, archive, refusal};
 
-/// S3 expects its clients to repeat a request now and then.
-const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
 const TIME_TO_CONNECT: Duration = Duration::from_secs(20);
 /// A store may take a while to commit a large file.
 const LONGEST_SILENCE: Duration = Duration::from_mins(2);
 /// The code of an error is near its beginning.
 const LONGEST_ERROR: u64 = 4096;
+/// The failures after which a request is repeated.
+const STORE: &[Cause] = &[Cause::StoreUnavailable, Cause::StoreFailed];
 
 pub struct Bucket(Agent);
 
@@ -71,7 +72,7 @@ impl Bucket {
             Ok(request.send(File::open(file).at(file)?))
         };
         let mut attempts = 0;
-        retry(|| {
+        retry(STORE, || {
             attempts += 1;
             let answer = match send()? {
                 // An earlier attempt may have lost only its answer. Reading the file back will tell.
@@ -107,7 +108,7 @@ impl Bucket {
     /// Downloads and decrypts.
     pub fn download(&self, file: &Stored, to: &Path) -> Result<()> {
         eprintln!("downloading");
-        retry(|| {
+        retry(STORE, || {
             archive::decrypt(
                 self.accepted("download", self.0.get(file.get.expose()).call())?.into_reader(),
                 file,
@@ -117,7 +118,7 @@ impl Bucket {
     }
 
     pub fn delete(&self, url: &Hidden) -> Result<()> {
-        match retry(|| self.accepted("deletion", self.0.delete(url.expose()).call()).map(drop)) {
+        match retry(STORE, || self.accepted("deletion", self.0.delete(url.expose()).call()).map(drop)) {
             Err(failure) if failure.cause == Cause::FileMissing => Ok(()),
             result => result,
         }
@@ -149,17 +150,4 @@ impl Bucket {
 /// Whether the URL is valid only with `If-None-Match`.
 fn is_conditional(url: &Hidden) -> bool {
     url.expose().split('&').any(|it| it.starts_with("X-Amz-SignedHeaders=") && it.contains("if-none-match"))
-}
-
-fn retry(mut attempt: impl FnMut() -> Result<()>) -> Result<()> {
-    for pause in PAUSES {
-        match attempt() {
-            Err(failure) if matches!(failure.cause, Cause::StoreUnavailable | Cause::StoreFailed) => {
-                eprintln!("{}; trying again", failure.detail);
-            }
-            result => return result,
-        }
-        std::thread::sleep(pause);
-    }
-    attempt()
 }

@@ -12,6 +12,7 @@ mod etcd;
 mod openssl;
 mod refusal;
 mod relay;
+mod retry;
 mod route;
 mod sqlite;
 mod volume;

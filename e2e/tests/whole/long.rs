@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use futures::future::join_all;
 
-use crate::operations::{defaults, overlaps, self_growth, soak};
+use crate::operations::{defaults, overlaps, policies, self_growth, soak};
 use crate::support::{TestRun, with_other_namespaces_left_alone};
 use crate::{
     availability, catalogue, charts, ci_clusters, clouds, databases, drill, dual_stack, hosting, jobs,
@@ -54,6 +54,7 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             catalogue::NAME => Box::pin(catalogue::faults_are_named_and_their_remedies_work(run)).await,
             overlaps::NAME => Box::pin(overlaps::cost_neither_api_nor_data(run)).await,
             defaults::NAME => Box::pin(defaults::keep_the_data(run)).await,
+            policies::NAME => Box::pin(policies::are_met(run)).await,
             self_growth::NAME => Box::pin(self_growth::needs_no_user(run)).await,
             soak::NAME => Box::pin(soak::clusters_settle_and_lose_no_write(run)).await,
             private_images::NAME => Box::pin(private_images::run_with_a_pull_secret(run)).await,

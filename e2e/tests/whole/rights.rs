@@ -102,6 +102,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     ),
     ("infrastructure", "*", "batch/jobs", JOBS),
     ("infrastructure", "*", "/pods", JOBS),
+    ("infrastructure", "list", "apps/statefulsets", JOBS),
     ("infrastructure", "list", "/events", JOBS),
     ("infrastructure", "delete", "/secrets", JOBS),
     (

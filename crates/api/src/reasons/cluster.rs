@@ -1065,6 +1065,11 @@ reasons! {
             next: "The controller has made the cluster their owner again.",
             remedy: "Nothing.",
         }
+        VOLUMES_CORRECTED "VolumesCorrected" {
+            meaning: "PVCs that have never had a volume are deleted, in a cluster that has never served.",
+            next: "New PVCs are created as the spec describes them.",
+            remedy: "",
+        }
         VOLUMES_GROWN "VolumesGrown" {
             meaning: "The volumes with the database have grown by themselves, as maxSize allows.",
             next: "New volumes get that size too. Members of etcd restart one at a time to use the space.",

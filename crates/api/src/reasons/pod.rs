@@ -37,6 +37,11 @@ reasons! {
             remedy: "Read the container's log with `kubectl logs --previous`. If it was OOMKilled, raise its \
                      memory limit.",
         }
+        TOO_LITTLE_MEMORY "TooLittleMemory" {
+            meaning: "The memory limit of a control plane pod is below what k0s needs, so its API server is killed or stalls.",
+            next: "It is started again and again, by k0s or by the node.",
+            remedy: "Raise the memory limit in spec.resources to 1Gi or more.",
+        }
         STARTING "Starting" {
             meaning: "The node pulls the image, or the container runs and is not Ready yet.",
             next: "The pod becomes Ready when its API or its member of etcd answers, or when its worker has joined.",
@@ -52,7 +57,7 @@ reasons! {
             meaning: "The API server refuses to create the pod.",
             next: "Kubernetes tries again, less and less often.",
             remedy: "Allow the pod in the namespace's quota, Pod Security level or admission policy. See \
-                     \"Pod Security and quotas\" in docs/customising.md.",
+                     docs/policies.md.",
         }
     }
 

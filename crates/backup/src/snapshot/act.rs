@@ -7,7 +7,8 @@ use anyhow::Context as _;
 use api::Snapshot;
 use api::backup::S3;
 use api::reasons::snapshot::ready::{JOB_FAILED, ROLE_UNAVAILABLE, SECRET_UNUSABLE};
-use api::snapshot::{FAILED, KEEP, Stored};
+use api::records::image_of;
+use api::snapshot::{Database, FAILED, KEEP, Stored};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Resource as _, ResourceExt as _};
@@ -22,7 +23,7 @@ use workload::KUBE_SYSTEM;
 use super::decide::{Action, FOR_SPEC};
 use super::observe::{self, Observed};
 use super::record::{self, Record, Stage};
-use super::source::{self, Found};
+use super::source::Found;
 use super::{Refusal, Taker, hosting, keyring, node_job, remote_etcd};
 use crate::retention;
 
@@ -219,21 +220,22 @@ impl Actor<'_> {
             }
             None => None,
         };
-        let pod = set.as_ref().and_then(source::template);
-        let etcd_image = pod.and_then(|pod| source::container(pod, "etcd")?.image.as_ref());
-        let image = backups.snapshots.image().await?.map_err(|why| Refusal(JOB_FAILED, why))?;
         let is_here = stage != Stage::TakeOnNode;
+        let labels = self.seen.subject.as_ref().filter(|_| is_here).map(|subject| &subject.labels);
+        let model = set.map_or_else(|| json!({"metadata": {"labels": labels}}), |set| json!(set));
+        let has_etcd = stored.storage == Database::Etcd;
+        let etcd_image = image_of(&model["spec"]["template"]).filter(|_| has_etcd).map(str::to_owned);
+        let image = backups.snapshots.image().await?.map_err(|why| Refusal(JOB_FAILED, why))?;
         let placement = match self.seen.place(self.taker) {
-            Ok(place) if is_here => backups.snapshots.placement_in(place, self.namespace, pod).await,
-            _ => backups.snapshots.placement(pod),
+            Ok(place) if is_here => backups.snapshots.placement_in(place, self.namespace, model).await,
+            _ => backups.snapshots.placement(model),
         };
         let request = Request {
             name: &stage.job(snapshot),
             namespace: if is_here { self.namespace } else { KUBE_SYSTEM },
-            labels: BTreeMap::new(),
             owner: snapshot.controller_owner_ref(&()).filter(|_| is_here),
             image: &image,
-            etcd_image: etcd_image.unwrap_or(&backups.options.etcd_image),
+            etcd_image: etcd_image.as_ref().unwrap_or(&backups.options.etcd_image),
             placement: &placement,
             store,
             signed_at: self.seen.now,

@@ -54,7 +54,7 @@ pub async fn start(
     reconcile: &Reconcile<Snapshot>,
     objects: Objects,
 ) -> anyhow::Result<bool> {
-    let Objects { mut secret, mut job } = objects;
+    let Objects { mut secret, mut job, .. } = objects;
     job.data["spec"]["ttlSecondsAfterFinished"] = SECONDS_TO_LIVE.into();
     let workload = workload(all, reconcile).await?.required()?;
     let started = workload.ask("create the snapshot Job", |client| async move {

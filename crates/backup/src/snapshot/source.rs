@@ -118,11 +118,11 @@ fn has_started(pod: &Pod, now: Timestamp) -> bool {
     is_ready || (is_old && status.phase.as_deref() == Some("Running"))
 }
 
-pub fn template(set: &StatefulSet) -> Option<&PodSpec> {
+fn template(set: &StatefulSet) -> Option<&PodSpec> {
     set.spec.as_ref()?.template.spec.as_ref()
 }
 
-pub fn container<'a>(spec: &'a PodSpec, name: &str) -> Option<&'a Container> {
+fn container<'a>(spec: &'a PodSpec, name: &str) -> Option<&'a Container> {
     spec.containers.iter().find(|container| container.name == name)
 }
 

@@ -55,6 +55,12 @@ impl Document<'_> {
 
     fn of_yaml(&self) -> Result<Option<String>> {
         if !objects::is_mentioned(&self.text) {
+            let read =
+                objects::has_former_version(&self.text).then(|| kubectl_yaml::read(&self.text, MOST_VALUES));
+            for mut value in read.into_iter().flatten().flat_map(|it| it.values) {
+                // This only warns of mistyped kinds.
+                let _ = objects::convert(&mut value, true);
+            }
             return Ok(None);
         }
         // kubectl ends the last line, which is a part of the value if that is a block.

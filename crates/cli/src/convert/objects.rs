@@ -10,17 +10,45 @@ use crate::object::{name, text};
 
 /// Whether a text may contain an object to convert. No flaw of another document is an error.
 pub fn is_mentioned(text: &str) -> bool {
-    let has_word = |word: &str| {
-        let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '.';
-        text.match_indices(word).any(|(start, _)| !text[..start].ends_with(is_part))
-    };
-    KINDS.iter().any(|kind| has_word(&kind.api_version(Version::V1Beta1)) && has_word(kind.kind))
+    KINDS.iter().any(|kind| has_word(text, &kind.api_version(Version::V1Beta1)) && has_word(text, kind.kind))
+}
+
+/// Whether it may contain one whose kind is mistyped.
+pub fn has_former_version(text: &str) -> bool {
+    KINDS.iter().any(|kind| has_word(text, &kind.api_version(Version::V1Beta1)))
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '.';
+    text.match_indices(word).any(|(start, _)| !text[..start].ends_with(is_part))
+}
+
+/// The warning about an object in v1beta1 that is meant to be ours, but has a kind that does not exist. Other providers have
+/// kinds in the groups of Cluster API too.
+pub fn unknown_kind(object: &Value) -> Option<String> {
+    let given = text(object, "/kind");
+    let of_group: Vec<_> =
+        KINDS.iter().filter(|it| object["apiVersion"] == it.api_version(Version::V1Beta1)).collect();
+    let group = of_group.first()?.group;
+    let is_ours = group == "k0smotron.io"
+        || given.to_lowercase().starts_with("k0s")
+        || of_group.iter().any(|it| it.kind.eq_ignore_ascii_case(given));
+    let kinds: Vec<_> = of_group.iter().map(|it| it.kind).collect();
+    (is_ours && !kinds.contains(&given.trim_end_matches("List"))).then(|| {
+        format!(
+            "Warning: {group} has no kind {given:?}, so that object is not converted; use one of {}.",
+            kinds.join(", ")
+        )
+    })
 }
 
 /// Returns whether anything has changed.
 pub fn convert(object: &mut Value, lenient: bool) -> Result<bool> {
     if let Some(kind) = former_kind(object, text(object, "/kind")) {
         return single(object, kind, lenient).map(|()| true);
+    }
+    if let Some(warning) = unknown_kind(object) {
+        crate::output::note(&warning);
     }
     let of_items = former_kind(object, text(object, "/kind").trim_end_matches("List"));
     let mut is_changed = of_items.is_some();

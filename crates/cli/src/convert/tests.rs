@@ -219,3 +219,19 @@ fn no_file_is_replaced_that_would_lose_content() {
         assert!(error.contains(phrase), "{error}");
     }
 }
+
+#[test]
+fn a_kind_that_does_not_exist_gets_a_warning_unless_it_may_be_another_providers() {
+    for (group, kind, warns) in [
+        ("k0smotron.io", "CLUSTER", true),
+        ("k0smotron.io", "ClusterList", false),
+        ("bootstrap.cluster.x-k8s.io", "K0sWorkerConfg", true),
+        ("infrastructure.cluster.x-k8s.io", "remotemachine", true),
+        ("infrastructure.cluster.x-k8s.io", "AWSMachine", false),
+    ] {
+        let warning = objects::unknown_kind(&json!({"apiVersion": format!("{group}/v1beta1"), "kind": kind}));
+        assert_eq!(warning.is_some_and(|it| it.contains(group) && it.contains(kind)), warns, "{kind}");
+    }
+    let flawed = "apiVersion: infrastructure.cluster.x-k8s.io/v1beta1\nkind: {{ .kind\n";
+    assert_eq!(documents(flawed, false).unwrap(), flawed);
+}

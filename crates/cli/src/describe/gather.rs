@@ -1,4 +1,4 @@
-//! All reads of `describe`: at most fourteen requests in two rounds, however large the cluster is. None goes to the
+//! All reads of `describe`: at most fifteen requests in two rounds, however large the cluster is. None goes to the
 //! workload cluster.
 
 use std::collections::HashMap;
@@ -8,7 +8,7 @@ use api::kinds::Kind;
 use cluster_api::{Machine, MachineDeployment, MachinePool};
 use futures::future::{BoxFuture, FutureExt as _, join_all};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::api::core::v1::{Event, LimitRange, Pod};
 use kube::api::{ApiResource, ListParams};
 use serde_json::Value;
 
@@ -75,6 +75,10 @@ pub async fn gather(management: &Management, target: &Target) -> Result<Gathered
             [kind::<Pod>(), kind::<StatefulSet>()].map(|it| list(it, labelled(parts_of(&target.name)))),
         );
         reads.push(list(kind::<Event>(), ListParams::default().fields("type=Warning")));
+        // Only their names are needed, so a user who may not list them misses little.
+        reads.push(
+            list(kind::<LimitRange>(), ListParams::default()).map(|all| Ok(all.unwrap_or_default())).boxed(),
+        );
     }
     if let Some(cluster) = &found.cluster {
         // Cluster API repeats the conditions of other providers in its own objects.

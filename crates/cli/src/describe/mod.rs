@@ -3,6 +3,7 @@
 mod backups;
 mod causes;
 mod gather;
+mod memory;
 mod nodes;
 mod pods;
 mod rank;

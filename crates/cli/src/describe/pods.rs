@@ -2,15 +2,22 @@
 
 use api::reasons::pod::ready as reasons;
 use cluster_api::Reason;
+use jiff::SignedDuration;
 use serde_json::Value;
 
 use super::gather::Gathered;
+use super::memory;
 use super::rank::Rank;
 use super::tree::Part;
 use super::why::Finding;
 use crate::object::{condition, containers, is_deleting, is_true, items, own_container, text};
 
-const NO_VOLUME: &str = "Create the StorageClass of this PVC, or repair its provisioner.";
+const NO_VOLUME: &str = "Correct the storage class or the size in the spec, or create the StorageClass or repair its provisioner.";
+const IGNORES_FS_GROUP: &str = "The volume ignores fsGroup. Set fsType in its StorageClass or fsGroupPolicy in its CSIDriver, \
+     or add the init container from docs/policies.md.";
+/// A probe that has failed for less time than this is a part of a start, or of a restart of etcd.
+const USUAL_START: SignedDuration = SignedDuration::from_mins(3);
+const USUAL_GAP: SignedDuration = SignedDuration::from_mins(1);
 const WOULD_START_EMPTY: &str = "End the pause, or start the manager. It then says how to go on.";
 
 pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
@@ -60,6 +67,10 @@ fn remedy(why: &str) -> Option<&'static str> {
         Some("Correct that flag in spec.k0sConfig, spec.controlPlaneFlags or spec.storage.etcd.args.")
     } else if has(&["no space left", "disk is full"]) {
         Some("Enlarge the volume: spec.storage.etcd.persistence.size, or the request in spec.persistence.")
+    } else if has(&["honours fsGroup"])
+        || (has(&["permission denied"]) && has(&["data directory", "/var/lib/k0s/etcd"]))
+    {
+        Some(IGNORES_FS_GROUP)
     } else if has(&["OOMKilled"]) {
         Some("Raise the memory limit in spec.resources, or in spec.storage.etcd.resources for etcd.")
     } else {
@@ -108,7 +119,15 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
             }
             "CreateContainerConfigError" => reasons::INPUT_MISSING,
             _ => match crash(container, since) {
-                Some(why) => {
+                Some(mut why) => {
+                    if why.contains("OOMKilled") {
+                        why =
+                            format!("{}{}", why.trim_end(), memory::default_limit(gathered, pod, container));
+                    } else if let Some(finding) =
+                        memory::shortage(gathered, pod, since).filter(|_| remedy(&why).is_none())
+                    {
+                        return Finding { why: format!("{}; {}", finding.why, why.trim_end()), ..finding };
+                    }
                     let crash = Finding::new(reasons::CRASHING, &why, since);
                     return match remedy(&why) {
                         Some(remedy) => Finding { remedy, ..crash },
@@ -121,14 +140,15 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
         return Finding::new(reason, text(waiting, "/message"), since);
     }
     let has_begun = containers(pod).any(|it| it["state"]["running"].is_object());
+    if has_begun {
+        return unready(gathered, pod, since);
+    }
     let obstacles = ["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"];
-    let (reason, why) = match last_event(gathered, pod, if has_begun { &["Unhealthy"] } else { &obstacles }) {
-        Some(event) if has_begun => (reasons::STARTING, text(event, "/message").to_owned()),
+    let (reason, why) = match last_event(gathered, pod, &obstacles) {
         Some(event) if event["reason"] == "FailedCreatePodSandBox" => {
             (reasons::NO_SANDBOX, text(event, "/message").to_owned())
         }
         Some(event) => (reasons::INPUT_MISSING, text(event, "/message").to_owned()),
-        None if has_begun => (reasons::STARTING, "it runs, and is not Ready".to_owned()),
         None => (
             reasons::STARTING,
             format!(
@@ -138,6 +158,26 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
         ),
     };
     Finding::new(reason, &why, since)
+}
+
+/// The finding for a pod that runs. Its probe is quoted only if that has failed for unusually long.
+fn unready(gathered: &Gathered, pod: &Value, since: &Value) -> Finding {
+    let starting = Finding::new(reasons::STARTING, "it runs, and is not Ready yet", since);
+    let lasts = starting.since.map_or_default(|since| gathered.now.duration_since(since));
+    if let Some(shortage) = memory::shortage(gathered, pod, since).filter(|_| lasts >= USUAL_GAP) {
+        return shortage;
+    }
+    let has_started = items(pod, "/status/containerStatuses").iter().all(|it| it["started"] == true);
+    let failure = last_event(gathered, pod, &["Unhealthy"]).map(|event| text(event, "/message"));
+    let failure = failure.filter(|it| {
+        if has_started { lasts >= USUAL_GAP && !it.starts_with("Startup") } else { lasts >= USUAL_START }
+    });
+    // After a timeout the kubelet quotes the command.
+    let why = failure.map(|it| match it.split_once(" command ") {
+        Some((probe, rest)) if rest.contains("timed out") => format!("{probe} no answer in time"),
+        _ => it.trim_end().to_owned(),
+    });
+    Finding { why: why.unwrap_or(starting.why), ..starting }
 }
 
 /// An end before the pod was last Ready is not the cause.

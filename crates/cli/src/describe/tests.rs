@@ -1,6 +1,7 @@
 //! What `describe` says about objects.
 
 mod causes;
+mod policies;
 
 use serde_json::{Value, json};
 

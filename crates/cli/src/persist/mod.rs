@@ -76,7 +76,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     let signals = &mut Signals::listen()?;
     match &pod {
         Some(pod) => {
-            fill(host, &cluster, pod, claim.ok_or(claim_name.as_str()), options.timeout, signals).await?;
+            fill(host, &cluster, (&set, pod), claim.ok_or(claim_name.as_str()), options.timeout, signals)
+                .await?;
         }
         // The pod has ended since an earlier run was interrupted.
         None if claim.is_some_and(|it| label(&it, CLUSTER_UID) == Some(uid(&cluster))) => {
@@ -154,7 +155,7 @@ async fn set_of(management: &Management, cluster: &Value) -> Result<Value> {
 async fn fill(
     management: &Management,
     cluster: &Value,
-    pod: &Value,
+    (set, pod): (&Value, &Value),
     claim: Result<Value, &str>,
     patience: Duration,
     signals: &mut Signals,
@@ -174,7 +175,9 @@ async fn fill(
         patch(management, &claims, &claim, json!({"metadata": {"labels": labels}})).await
     };
     set_labels(Value::Null).await?;
-    let receiver = create(management, &pods, objects::receiver(&claim, pod)).await?;
+    let mut receivers = objects::receivers(&claim, set);
+    let (index, _) = reconcile::first_admitted(&management.client, &management.namespace, &receivers).await;
+    let receiver = create(management, &pods, receivers.swap_remove(index)).await?;
     let steps = async {
         output::note(&format!("Waiting for PVC {}", name(&claim)));
         let runs = |state: Option<Value>| {

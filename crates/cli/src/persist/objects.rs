@@ -1,8 +1,8 @@
 //! The PVC that takes the database, and the pod that fills it.
 
 use anyhow::{Context as _, Result};
-use api::HostedControlPlaneSpec;
 use api::defaults::FIXED_VOLUME_SIZE;
+use api::{HostedControlPlaneSpec, auxiliary_pod};
 use serde_json::{Value, json};
 
 use crate::object::{items, name, own_container, text, uid};
@@ -45,24 +45,25 @@ pub fn labels(cluster: &Value) -> Value {
     json!({"app": "k0smotron", "cluster": name(cluster), "component": "cluster", api::records::CLUSTER_UID: uid(cluster)})
 }
 
-/// A pod that mounts the PVC. It has the image, the user and the choice of nodes of the control plane's pod, so that the same
-/// policies admit it, the files keep their owners, and the next pod can reach the volume.
-pub fn receiver(claim: &Value, pod: &Value) -> Value {
-    let (spec, container) = (&pod["spec"], own_container(&pod["spec"]));
+/// A pod that mounts the PVC, and its variants for a namespace that refuses it. It has the image, the user and the size of the
+/// control plane's pod, so that the files keep their owners and the next pod fits on the volume's node.
+pub fn receivers(claim: &Value, set: &Value) -> Vec<Value> {
+    let template = &set["spec"]["template"];
+    let container = own_container(&template["spec"]);
     let owner =
         json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": name(claim), "uid": uid(claim)});
-    let mut receiver = json!({
+    let own = json!({
         "apiVersion": "v1",
         "kind": "Pod",
-        "metadata": {"generateName": format!("{}-persist-", name(pod)), "ownerReferences": [owner]},
+        "metadata": {"generateName": format!("{}-0-persist-", name(set)), "ownerReferences": [owner]},
         "spec": {
             "automountServiceAccountToken": false,
             "restartPolicy": "Never",
             "terminationGracePeriodSeconds": 1,
-            "affinity": {"nodeAffinity": spec["affinity"]["nodeAffinity"]},
+            "securityContext": template["spec"]["securityContext"],
             "containers": [{
                 "name": container["name"],
-                "image": container["image"],
+                "image": api::records::image_of(template),
                 "command": ["sleep", "3600"],
                 "resources": container["resources"],
                 "securityContext": container["securityContext"],
@@ -71,17 +72,7 @@ pub fn receiver(claim: &Value, pod: &Value) -> Value {
             "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name(claim)}}],
         },
     });
-    for field in [
-        "imagePullSecrets",
-        "nodeSelector",
-        "runtimeClassName",
-        "securityContext",
-        "serviceAccountName",
-        "tolerations",
-    ] {
-        receiver["spec"][field] = spec[field].clone();
-    }
-    receiver
+    auxiliary_pod::variants(auxiliary_pod::template(set, "persist", own), set, ("250m", "128Mi"))
 }
 
 #[test]

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
-use api::JoinTokenRequest;
 use api::defaults::{K0S_IMAGE, K0S_VERSION};
-use api::records::CLUSTER_UID;
+use api::records::{CLUSTER_UID, image_of};
+use api::{JoinTokenRequest, auxiliary_pod};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, Patch, PatchParams, PostParams};
@@ -15,12 +15,16 @@ use serde_json::{Value, from_value, json};
 use super::recipe::Options;
 use super::{patiently, worker_pod};
 use crate::management::{Management, kind, refusal};
-use crate::object::{WORKER, containers, is_deleting, name, own_container, parts_of, text, uid};
+use crate::object::{WORKER, containers, is_deleting, name, parts_of, text, uid};
 use crate::{output, token};
 
 const SUFFIX: &str = "-worker";
 /// The pods of a StatefulSet whose name has more than 52 characters get an invalid label.
 pub const LONGEST_NAME: usize = 52 - SUFFIX.len();
+
+const COMPONENT: &str = "worker";
+/// For a namespace that demands a limit. With less, a worker needs minutes to start.
+const LEAST_CPU_LIMIT: &str = "1";
 
 /// What Pod Security and common policy engines say about a privileged pod.
 const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Privileged mode"];
@@ -38,6 +42,8 @@ pub fn names(hosted: &Value, options: &Options) -> Vec<String> {
 pub struct Objects {
     pub request: Value,
     pub set: Value,
+    /// Its pod template, followed by its variants for a namespace that refuses it.
+    templates: Vec<Value>,
 }
 
 impl Objects {
@@ -51,8 +57,9 @@ impl Objects {
     fn of(hosted: &Value, options: &Options, image: &str, starts_without_token: bool) -> Self {
         let (cluster, name) = (name(hosted), format!("{}{SUFFIX}", name(hosted)));
         let mut labels = json!({"app": WORKER, "cluster": cluster});
-        let mut metadata =
-            json!({"name": name, "namespace": hosted["metadata"]["namespace"], "labels": labels});
+        let mut metadata = json!({"name": name, "namespace": hosted["metadata"]["namespace"]});
+        metadata["labels"] = auxiliary_pod::labels(&model(hosted), COMPONENT);
+        k0s::merge(&mut metadata["labels"], labels.clone());
         if !uid(hosted).is_empty() {
             labels[CLUSTER_UID] = json!(uid(hosted));
             metadata["ownerReferences"] = json!([{"apiVersion": hosted["apiVersion"], "kind": hosted["kind"], "name": cluster, "uid": uid(hosted)}]);
@@ -64,29 +71,43 @@ impl Objects {
         });
         // Nobody sets `TOKEN_ISSUED` on pods from `--dry-run`, so they start sooner if they wait for the Secret.
         let pod = worker_pod::spec(image, &name, &options.worker_memory, starts_without_token);
+        let (model, own) = (model(hosted), json!({"metadata": {"labels": labels}, "spec": pod}));
+        let template = auxiliary_pod::template(&model, COMPONENT, own);
+        let mut templates =
+            auxiliary_pod::variants(template, &model, (LEAST_CPU_LIMIT, &options.worker_memory));
+        templates.retain(|it| {
+            it["spec"]["containers"][0]["resources"]["limits"]["memory"] == options.worker_memory
+        });
         let set = json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata,
             "spec": {
                 "replicas": options.workers, "serviceName": name, "podManagementPolicy": "Parallel",
                 "selector": {"matchLabels": labels},
-                "template": {"metadata": {"labels": labels}, "spec": pod},
+                "template": templates.first(),
             },
         });
-        Self { request, set }
+        Self { request, set, templates }
+    }
+
+    /// With the first pod template that the namespace admits, or else with its refusal (H-174).
+    async fn fitted(mut self, management: &Management) -> (Self, Option<String>) {
+        let pods = reconcile::pods_of(("apps/v1", "StatefulSet"), name(&self.set), &self.templates);
+        let (index, refusal) =
+            reconcile::first_admitted(&management.client, &management.namespace, &pods).await;
+        self.set["spec"]["template"] = self.templates.swap_remove(index);
+        (self, refusal)
     }
 
     /// Asks the API server, so that nothing is created if the namespace refuses workers. Pod Security only warns about a
     /// StatefulSet, so a pod is tried, too.
-    pub async fn ensure_admitted(&self, management: &Management) -> Result<()> {
-        let (name, namespace) = (name(&self.set), &management.namespace);
-        let mut pod = self.set["spec"]["template"].clone();
-        pod["metadata"]["name"] = json!(format!("{name}-0"));
+    pub async fn ensure_admitted(self, management: &Management) -> Result<()> {
+        let (Self { request, set, .. }, _) = self.fitted(management).await;
+        let (name, namespace) = (name(&set), &management.namespace);
+        let pod = reconcile::pods_of(("apps/v1", "StatefulSet"), name, &[set["spec"]["template"].clone()])
+            .remove(0);
         let dry_run = PostParams { dry_run: true, ..PostParams::default() };
-        let all = [
-            (kind::<Pod>(), &pod),
-            (kind::<StatefulSet>(), &self.set),
-            (kind::<JoinTokenRequest>(), &self.request),
-        ];
+        let all =
+            [(kind::<Pod>(), &pod), (kind::<StatefulSet>(), &set), (kind::<JoinTokenRequest>(), &request)];
         for (kind, object) in all {
             let Err(error) = management.api(&kind).create(&dry_run, &from_value(object.clone())?).await
             else {
@@ -111,6 +132,13 @@ impl Objects {
     }
 }
 
+/// The control plane's StatefulSet as far as workers are modelled on it. It does not exist yet when they are first tried.
+fn model(hosted: &Value) -> Value {
+    let mut template = hosted["spec"]["podTemplate"].clone();
+    template["spec"]["containers"] = json!([{"resources": hosted["spec"]["resources"]}]);
+    json!({"metadata": hosted["metadata"], "spec": {"template": template}})
+}
+
 /// Creates the StatefulSet, if there are workers, as soon as the control plane has its image: until then the manager may
 /// choose another. The workers are scheduled and pull it while the control plane starts.
 pub async fn start(management: &Management, hosted: &Value, options: &Options) -> Result<Option<Value>> {
@@ -129,8 +157,12 @@ pub async fn start(management: &Management, hosted: &Value, options: &Options) -
             break found;
         }
     };
-    let image = text(own_container(&control_plane["spec"]), "/image");
-    let set = create(management, &sets, &Objects::of(hosted, options, image, true).set).await?;
+    let image = image_of(&control_plane).unwrap_or_default();
+    let (objects, refusal) = Objects::of(hosted, options, image, true).fitted(management).await;
+    if let Some(why) = refusal {
+        output::note(&format!("Warning: the namespace refuses the workers' pods: {why}"));
+    }
+    let set = create(management, &sets, &objects.set).await?;
     output::note(
         "Its workers are privileged pods: whoever can run pods in it can become root on their nodes.",
     );

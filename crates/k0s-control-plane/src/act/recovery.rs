@@ -46,7 +46,8 @@ pub async fn act(
     match action {
         Action::StartCopy | Action::StartDiscard => {
             let image = controller.snapshots.image().await?.map_err(anyhow::Error::msg)?;
-            let pod = (&*image, &*controller.etcd_image, &controller.snapshots.placement(None));
+            let model = json!({"metadata": {"labels": object.labels()}});
+            let pod = (&*image, &*controller.etcd_image, &controller.snapshots.placement(model));
             let objects = job(observed, run, &source().await?, pod, action);
             start_job(reconcile, objects).await
         }
@@ -100,7 +101,6 @@ fn job(
     let request = Request {
         name: &name,
         namespace: observed.namespace(),
-        labels: BTreeMap::new(),
         owner: Some(objects::as_controller(observed)),
         image,
         etcd_image,

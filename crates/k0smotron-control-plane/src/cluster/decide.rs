@@ -21,6 +21,7 @@
 //!    There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //!    So it is if they are reused, and their data needs other versions or another network (H-166).
 //!    Objects come back from a backup: wait for the others, and then take them back (H-75).
+//!    The cluster has never served, and PVCs without volumes differ from the spec: delete them and their StatefulSet (H-176).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
@@ -76,6 +77,7 @@ use super::rules::storage::loss::{self, Loss};
 use super::rules::storage::marks;
 use super::rules::storage::replacement::{self, Replace};
 use super::rules::storage::retention::{self, Keep};
+use super::rules::storage::unbound;
 use super::situation::Situation;
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
@@ -87,6 +89,8 @@ pub enum Step {
     Recover(DataStep),
     /// Take back objects that have lost their owner.
     TakeBack,
+    /// Delete PVCs that have never had a volume, and their StatefulSet, so that the next ones follow the spec.
+    CorrectVolumes,
     /// Stop the pods, because the volumes with the data are gone.
     StayDown,
     /// Give up the lost data, as a user has asked.
@@ -180,6 +184,9 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     {
         return Step::TakeBack;
     }
+    if unbound::next(situation.seen, &situation.wanted).is_some() {
+        return Step::CorrectVolumes;
+    }
     if situation.service.is_none() {
         return Step::Open;
     }
@@ -251,6 +258,7 @@ impl Step {
             Self::StayDown if situation.wanted.runs_nats() => Disruption::DiscardData,
             Self::StayDown => Disruption::ScaleToZero(situation.database()),
             Self::StartEmpty | Self::Recover(DataStep::DeleteClaims) => Disruption::DiscardData,
+            Self::CorrectVolumes => Disruption::CorrectVolumes,
             Self::Recover(DataStep::Quorum(step)) => step.disruption()?,
             Self::Refuse(..)
             | Self::Recover(_)

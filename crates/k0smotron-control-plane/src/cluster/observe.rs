@@ -48,6 +48,7 @@ use super::rules::adoption::former;
 use super::rules::extent::Extent;
 use super::rules::from_go::recognition;
 use super::rules::nodes::only_copy;
+use super::rules::pods::images;
 use super::rules::recovery::{before, request};
 use super::rules::spec::validation;
 use super::rules::storage::loss::{self, Loss};
@@ -115,6 +116,7 @@ impl Reader<'_> {
         if seen.sets().any(|set| set.fact.recorded) {
             self.read_by_go_labels(seen).await?;
         }
+        images::fill_in(seen);
         self.read_key_secret(seen).await?;
         self.choose_spec(seen).await?;
         self.read_nodes(seen).await;
@@ -143,9 +145,8 @@ impl Reader<'_> {
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
         self.read_health(seen);
-        if self.try_image_check(seen).await.is_some() {
-            seen.placement.image_check.needs_requests = true;
-            seen.placement.image_check.refusal = self.try_image_check(seen).await;
+        if let Some((variant, refusal)) = self.try_image_check(seen).await {
+            (seen.placement.image_check.variant, seen.placement.image_check.refusal) = (variant, refusal);
         }
         self.keep_address_of_held_back_pods(seen).await?;
         self.try_routes(seen).await?;

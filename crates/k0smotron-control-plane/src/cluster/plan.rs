@@ -95,7 +95,10 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::Recover(step) => recovery::step(&mut plan, situation, step, permit),
         Step::StayDown if let Some(permit) = permit => data::stay_down(&mut plan, situation, permit),
         Step::StartEmpty if let Some(permit) = permit => data::start_empty(&mut plan, situation, permit),
-        Step::StayDown | Step::StartEmpty => {}
+        Step::CorrectVolumes if let Some(permit) = permit => {
+            data::correct_volumes(&mut plan, situation, permit)
+        }
+        Step::StayDown | Step::StartEmpty | Step::CorrectVolumes => {}
         Step::TakeBack => data::take_back(&mut plan, situation),
         Step::Open => plan.effects = open(situation),
         Step::RestartControlPlane(pod) | Step::RestartEtcd(pod) => {
@@ -462,6 +465,7 @@ fn name(step: &Step) -> &'static str {
         Step::Open => "Open",
         Step::Recover(_) => "Recover",
         Step::TakeBack => "TakeBack",
+        Step::CorrectVolumes => "CorrectVolumes",
         Step::StayDown => "DataMissing",
         Step::StartEmpty => "StartEmpty",
         Step::Membership(_) => "ChangeMembers",
@@ -482,6 +486,7 @@ fn message(step: &Step) -> String {
     match step {
         Step::Refuse(_, message) | Step::Wait(_, message, _) => message.clone(),
         Step::Recover(step) => format!("{step:?}"),
+        Step::CorrectVolumes => "replacing PVCs that have no volume".to_owned(),
         Step::StayDown => "the data is missing".to_owned(),
         Step::StartEmpty => "starting without the lost data".to_owned(),
         Step::TakeBack => "taking back its objects".to_owned(),

@@ -48,7 +48,16 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
         situation.blocked.as_ref().and_then(|_| upgrade::blocked_by(seen, &situation.wanted));
     status.observed_generation = seen.generation;
     status.updated_replicas = Some(situation.updated_replicas());
-    status.version = ready_versions(seen).min().map(|version| version.to_string()).or(status.version);
+    // Pods that have the template of this spec run its version, even if admission has left no tag in that template.
+    let asked = || {
+        seen.spec
+            .version
+            .as_ref()
+            .filter(|_| situation.is_rolled_out())
+            .map(|_| situation.wanted.version.to_string())
+    };
+    status.version =
+        ready_versions(seen).min().map(|version| version.to_string()).or(status.version).or_else(asked);
     status.highest_version = highest_version(situation, status.version.as_deref());
     if let Some(endpoint) = situation.endpoint().filter(|_| situation.outgoing.is_none()) {
         status.former_external_addresses.clone_from(&situation.former_addresses);

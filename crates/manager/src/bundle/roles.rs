@@ -112,6 +112,9 @@ const INFRASTRUCTURE: &[Rule] = &[
     ("batch", &["jobs"], &["get", "list", "watch", "create", "delete"]),
     ("", &["secrets"], &["create", "delete"]),
     ("", &["pods"], WATCH),
+    // Its pod is tried in a dry run, and modelled on the control plane if the namespace refuses it.
+    ("", &["pods"], CREATE),
+    ("apps", &["statefulsets"], LIST),
     ("", &["events"], LIST),
     ("", &["services"], LIST),
     ("cluster.x-k8s.io", &["clusters"], WATCH),

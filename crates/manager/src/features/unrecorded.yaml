@@ -260,3 +260,5 @@ names:
 - k0smotron.io/proxy-namespace
 # It is on Secrets of a copy, which has the feature k0smotron.io/copied-data.
 - k0smotron.io/token-removed-at
+# They only repeat what was asked for, or why a pod is refused. An older manager keeps a pod template that has the first.
+- k0smotron.io/image k0smotron.io/claim-templates k0smotron.io/pod-refusal

@@ -27,11 +27,19 @@ step() {
   shift
   { ("$@") 2>&1; echo "k0smotron-exit:$?"; } | digest "$field"
 }
-main() {
-  # scp has no sudo, so the batch goes to a private directory. A pod that was killed may have left one.
+# scp has no sudo, so the batch goes to a private directory. A pod that was killed may have left one.
+make_stage() {
   # With ssh -tt, standard input never ends and is echoed, so the line exits and does not spell the mark of a report.
   message=$(printf '%s\n' "rm -rf $STAGE.* 2> /dev/null; d=\$(mktemp -d $STAGE.XXXXXX) && echo k0smotron-report': '\"\$d\"; exit" |
-    step sshCommand on_host sh) || return
+    step sshCommand on_host sh)
+}
+main() {
+  # The proxy of a service mesh refuses all connections until it is ready.
+  pauses=0
+  until make_stage; do
+    case $message in *onnection\ refused*) [ $((pauses += 1)) -le 10 ] && sleep 3 && continue ;; esac
+    return 1
+  done
   dir=${message#"report$nl"}
   case $dir in "$STAGE".??????) ;; *) return 1 ;; esac
   message=$(step scpCommand to_host "${0%/*}/batch.sh" "$dir/batch.sh") &&

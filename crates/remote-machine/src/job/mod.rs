@@ -15,13 +15,15 @@ use api::RemoteMachine;
 use api::remote_machine::ProvisionJob;
 use futures::{StreamExt as _, stream};
 use k8s_openapi::NamespaceResourceScope;
-use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{Event, Namespace, Pod, Secret};
 use kube::api::{DeleteParams, ListParams, PostParams, Preconditions};
 use kube::runtime::{WatchStreamExt as _, watcher};
 use kube::{Api, Resource, ResourceExt as _};
 pub use objects::entrypoint;
 use reconcile::FieldManager;
+use serde_json::{Value, json};
 
 use crate::failure::{Failure, Reason};
 use crate::host::batch::{Batch, Courier};
@@ -30,6 +32,8 @@ use crate::owner::Owner;
 
 /// Events are not watched. They are read this often while no pod runs, which also lets passing troubles pass.
 const LOOK_AGAIN: Duration = Duration::from_secs(15);
+/// By then the Job controller has tried to create a pod.
+const FIRST_ATTEMPT: Duration = Duration::from_secs(2);
 
 /// The Jobs of a RemoteMachine.
 pub(crate) struct Jobs {
@@ -40,13 +44,14 @@ pub(crate) struct Jobs {
 
 impl Courier for Jobs {
     async fn deliver(&self, batch: Batch) -> Result<String, Failure> {
-        let (job, secret) = objects::objects(&self.remote, &self.how, &batch);
+        let (mut job, secret) = objects::objects(&self.remote, &self.how, &batch);
         if !reconcile::is_object_name(&job.name_any()) {
             return Err(outcome::cannot_start(
                 &job,
                 "metadata.name may have only letters, digits, '-' and '.'",
             ));
         }
+        let is_refused = Box::pin(self.fit_policies(&mut job)).await;
         let uid = match self.start(&job, &secret).await {
             Ok(uid) => uid,
             Err(error) => {
@@ -55,7 +60,7 @@ impl Courier for Jobs {
                 return Err(outcome::cannot_start(&job, &explain(&error)));
             }
         };
-        let ended = Box::pin(self.wait(&job, &uid)).await;
+        let ended = Box::pin(self.wait(&job, &uid, is_refused)).await;
         ended.map_err(|error| outcome::failure(&job, &format!("cannot be followed: {}", explain(&error))))?
     }
 
@@ -71,6 +76,32 @@ impl Jobs {
             (Api::<Namespace>::all(self.client.clone()), self.remote.namespace().unwrap_or_default());
         failure.reason == Reason::JobFailed
             && namespaces.get(&name).await.is_ok_and(|it| it.metadata.deletion_timestamp.is_some())
+    }
+
+    /// Leaves the user's pod as it is, unless the namespace admits it only in a form that is modelled on the cluster's
+    /// control plane (H-174). Returns whether it is refused in any form.
+    async fn fit_policies(&self, job: &mut Job) -> bool {
+        let (name, namespace) = (job.name_any(), self.remote.namespace().unwrap_or_default());
+        let Some(JobSpec { template, .. }) = &mut job.spec else { return false };
+        let first_admitted = async |templates: &[Value]| {
+            let pods = reconcile::pods_of(("batch/v1", "Job"), &name, templates);
+            reconcile::first_admitted(&self.client, &namespace, &pods).await
+        };
+        if first_admitted(&[json!(template)]).await.1.is_none() {
+            return false;
+        }
+        let cluster = cluster_api::cluster_name_label(&self.remote.metadata).unwrap_or_default();
+        let hosted =
+            ListParams::default().labels(&format!("app=k0smotron,cluster={cluster},component=cluster"));
+        let set = self.api::<StatefulSet>().list(&hosted).await.ok().and_then(|mut all| all.items.pop());
+        let model =
+            set.map_or_else(|| json!({"metadata": {"labels": self.remote.labels()}}), |set| json!(set));
+        let variants = objects::variants(template, &model);
+        let (index, refusal) = first_admitted(&variants).await;
+        if let (None, Ok(admitted)) = (&refusal, serde_json::from_value(variants[index].clone())) {
+            *template = admitted;
+        }
+        refusal.is_some()
     }
 
     /// Creates the Job in place of all former ones, unless it still runs for a former manager. Returns its uid.
@@ -94,16 +125,22 @@ impl Jobs {
         Ok(jobs.create(&how, job).await?.uid().unwrap_or_default())
     }
 
-    /// Waits for the end of a Job. It stays for its log, unless it could still start while nobody watches.
-    async fn wait(&self, wanted: &Job, uid: &str) -> anyhow::Result<Result<String, Failure>> {
+    /// Waits for the end of a Job. It stays for its log, unless it could still start or run while nobody watches.
+    async fn wait(
+        &self,
+        wanted: &Job,
+        uid: &str,
+        is_refused: bool,
+    ) -> anyhow::Result<Result<String, Failure>> {
         let of_job = format!("batch.kubernetes.io/controller-uid={uid}");
         let pods = watcher(self.api::<Pod>(), watcher::Config::default().labels(&of_job));
         let mut changes =
             stream::select(self.changes(wanted), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
         let mut idle_since = reconcile::clock::now();
+        let patience = if is_refused { FIRST_ATTEMPT } else { LOOK_AGAIN };
         let result = loop {
             // Either a change or the time is a reason to look.
-            let _ = tokio::time::timeout(LOOK_AGAIN, changes.next()).await;
+            let _ = tokio::time::timeout(patience, changes.next()).await;
             let Some(job) = self.find(wanted, uid).await? else {
                 break Err(outcome::failure(
                     wanted,
@@ -115,12 +152,16 @@ impl Jobs {
             if outcome::end(&job).is_some() {
                 break outcome::report(&job, &pods);
             }
+            if outcome::is_left_to_sidecars(&job, &pods) {
+                self.delete(&job).await?;
+                break outcome::report(&job, &pods);
+            }
             let now = reconcile::clock::now();
             if outcome::has_started(&job, &pods) {
                 idle_since = now;
             }
             let idle = now.duration_since(idle_since).unsigned_abs();
-            if idle >= LOOK_AGAIN {
+            if idle >= if pods.is_empty() { patience } else { LOOK_AGAIN } {
                 let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
                 let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
                 let events = self.api::<Event>().list(&about).await?.items;

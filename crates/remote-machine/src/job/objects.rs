@@ -1,13 +1,16 @@
 //! The Job for a batch, and the Secret with its scripts.
 
-use api::RemoteMachine;
 use api::remote_machine::ProvisionJob;
+use api::{RemoteMachine, auxiliary_pod};
 use bootstrap_data::quote_posix;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
-use k8s_openapi::api::core::v1::{KeyToPath, PodSpec, Secret, SecretVolumeSource, Volume, VolumeMount};
+use k8s_openapi::api::core::v1::{
+    KeyToPath, PodSpec, PodTemplateSpec, Secret, SecretVolumeSource, Volume, VolumeMount,
+};
 use kube::api::ObjectMeta;
 use kube::{Resource as _, ResourceExt as _};
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::outcome::START_LIMIT;
@@ -62,7 +65,7 @@ pub(super) fn objects(remote: &RemoteMachine, how: &ProvisionJob, batch: &Batch)
     let entrypoint = entrypoint(remote, how, TERMINATION_LOG);
     let files = [(ENTRYPOINT, entrypoint.as_str()), ("batch.sh", batch.script.as_str())];
     // With this in the keys, a pod never mounts the scripts of another attempt.
-    let version = digest(&serde_json::json!([how, files]).to_string());
+    let version = digest(&json!([how, files]).to_string());
     let key = |path: &str| format!("{version}-{path}");
     let secret = Secret {
         metadata: metadata(secret_name(&name)),
@@ -88,6 +91,13 @@ pub(super) fn objects(remote: &RemoteMachine, how: &ProvisionJob, batch: &Batch)
     };
     let metadata = ObjectMeta { annotations: given.annotations, ..metadata(name) };
     (Job { metadata, spec: Some(spec), status: None }, secret)
+}
+
+/// The user's pod with the labels, annotations and scheduling of `model`, and then with other resources unless it has its own.
+pub(super) fn variants(own: &PodTemplateSpec, model: &Value) -> Vec<Value> {
+    let template = auxiliary_pod::template(model, LABELS[1].1, json!(own));
+    let has_resources = own.spec.iter().flat_map(|it| &it.containers).any(|it| it.resources.is_some());
+    if has_resources { vec![template] } else { auxiliary_pod::variants(template, model, ("100m", "256Mi")) }
 }
 
 fn mount(pod: &mut PodSpec, secret: String, items: Vec<KeyToPath>) {

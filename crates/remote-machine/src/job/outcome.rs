@@ -30,9 +30,24 @@ pub(super) fn has_started(job: &Job, pods: &[Pod]) -> bool {
     pods.first().and_then(|pod| state(job, pod)).is_some_and(|state| state.waiting.is_none())
 }
 
-/// The report of a Job that has ended.
+/// Whether only injected containers still run in the newest pod. They would keep the Job from ending.
+pub(super) fn is_left_to_sidecars(job: &Job, pods: &[Pod]) -> bool {
+    let own = || job.spec.iter().filter_map(|it| it.template.spec.as_ref()).flat_map(|it| &it.containers);
+    let all = pods.first().and_then(|pod| pod.status.as_ref()?.container_statuses.as_ref());
+    let mut unfinished = all
+        .into_iter()
+        .flatten()
+        .filter(|it| it.state.as_ref().is_none_or(|it| it.terminated.is_none()))
+        .peekable();
+    unfinished.peek().is_some() && unfinished.all(|status| own().all(|it| it.name != status.name))
+}
+
+/// The report of a Job that has ended, or is left to sidecars.
 pub(super) fn report(job: &Job, pods: &[Pod]) -> Result<String, Failure> {
-    let is_complete = end(job).is_some_and(|it| it.type_ == "Complete");
+    let has_succeeded = || {
+        pods.first().and_then(|pod| state(job, pod)?.terminated.as_ref()).is_some_and(|it| it.exit_code == 0)
+    };
+    let is_complete = end(job).map_or_else(has_succeeded, |it| it.type_ == "Complete");
     let mut ends = pods.iter().filter_map(|pod| state(job, pod)?.terminated.as_ref());
     let last = ends.find(|it| (it.exit_code == 0) == is_complete);
     let message = last.and_then(|it| it.message.as_deref()).unwrap_or_default();

@@ -67,6 +67,16 @@ fn r40_only_a_complete_job_with_a_report_is_a_success() {
 }
 
 #[test]
+fn h174_an_injected_sidecar_does_not_hold_back_the_result() {
+    let job = ended("Suspended");
+    assert!(!outcome::is_left_to_sidecars(&job, &[pod(&json!({"running": {}}))]));
+    let (done, failed) = ([exited(0, "report\ndone\n")], [exited(1, "report\ndone\n")]);
+    assert!(outcome::is_left_to_sidecars(&job, &done) && outcome::is_left_to_sidecars(&job, &failed));
+    assert_eq!(outcome::report(&job, &done).unwrap(), "done\n");
+    assert!(outcome::report(&job, &failed).is_err());
+}
+
+#[test]
 fn r42_a_pod_that_cannot_start_is_reported_and_a_slow_one_gets_time() {
     let job = ended("Suspended");
     let why = |pods: &[Pod], reason: &str, waited| {

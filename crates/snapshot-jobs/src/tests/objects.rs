@@ -19,7 +19,6 @@ fn build(work: &Work<'_>, placement: &Placement) -> (Value, String) {
     let request = Request {
         name: "job",
         namespace: "team",
-        labels: BTreeMap::new(),
         owner: None,
         image: "manager",
         etcd_image: "etcd",
@@ -95,7 +94,7 @@ fn a_job_for_hosted_sqlite_is_scheduled_beside_the_database() {
 #[test]
 fn a_volume_is_filled_where_and_as_whom_the_database_runs() {
     let database = json!({
-        "nodeName": "old", "serviceAccountName": "default", "nodeSelector": {"zone": "a"},
+        "nodeName": "old", "nodeSelector": {"zone": "a"},
         "tolerations": [{"key": "etcd"}], "imagePullSecrets": [{"name": "pull"}],
         "affinity": {"nodeAffinity": {}, "podAntiAffinity": {}},
         "securityContext": {"runAsUser": 5, "fsGroup": 6, "seLinuxOptions": {"level": "s0:c1,c2"}},
@@ -109,7 +108,7 @@ fn a_volume_is_filled_where_and_as_whom_the_database_runs() {
         key: &FileKey::generate(),
     };
     let work = Work::FillEtcd { file, claim: "c", member: "m", peer_url: "u", token: "t" };
-    let (pod, _) = build(&work, &Placement::like(&serde_json::from_value(database.clone()).unwrap()));
+    let (pod, _) = build(&work, &Placement::like(json!({"spec": {"template": {"spec": database}}})));
     for field in ["nodeSelector", "tolerations", "imagePullSecrets"] {
         assert_eq!(pod[field], database[field]);
     }

@@ -147,7 +147,6 @@ fn s_16_a_job_ends_before_its_session_and_names_it() {
         let request = crate::Request {
             name: "job",
             namespace: "team",
-            labels: std::collections::BTreeMap::new(),
             owner: None,
             image: "manager",
             etcd_image: "etcd",

@@ -120,7 +120,6 @@ impl World {
         let request = Request {
             name: self.job,
             namespace: "team",
-            labels: BTreeMap::new(),
             owner: None,
             image: "manager",
             etcd_image: "etcd",

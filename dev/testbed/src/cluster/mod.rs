@@ -173,9 +173,18 @@ impl Cluster {
 
     /// Pushes an image of the node to a registry without TLS, as `user:password`. Returns its digest.
     pub fn push(&self, image: &str, name: &str, login: &str) -> Result<String> {
-        let images = |args: &[&str]| node::ctr(&self.dir(), &[&["images"], args].concat());
-        images(&["push", "--plain-http", "--user", login, name, image])?;
-        let listed = images(&["ls", &format!("name=={image}")])?;
+        node::ctr(&self.dir(), &["images", "push", "--plain-http", "--user", login, name, image])?;
+        self.digest(image)
+    }
+
+    /// Lets this computer's node find one of its images by digest, and returns that reference.
+    pub fn pin(&self, image: &str) -> Result<String> {
+        let pinned = format!("{}@{}", image.rsplit_once(':').map_or(image, |it| it.0), self.digest(image)?);
+        node::ctr(&self.dir(), &["images", "tag", "--force", image, &pinned]).map(|_| pinned)
+    }
+
+    fn digest(&self, image: &str) -> Result<String> {
+        let listed = node::ctr(&self.dir(), &["images", "ls", &format!("name=={image}")])?;
         let digest = listed.split_whitespace().find(|word| word.starts_with("sha256:"));
         Ok(digest.with_context(|| format!("the node has no image {image}"))?.to_owned())
     }

@@ -103,6 +103,53 @@
       {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "fast-$NAMESPACE"},
        "provisioner": "$(kubectl get storageclasses -o "jsonpath=$default")", "volumeBindingMode": "WaitForFirstConsumer"}
       END
+  - name: storage-class-typo
+    heading: A StorageClass that does not exist
+    cause: |
+      create 'storage: {etcd: {persistence: {storageClass: fastt}}}'
+    names: fastt
+    advises: Correct the storage class
+    remedy: |
+      change 'storage: {etcd: {persistence: {storageClass: null}}}'
+  - name: fs-group
+    heading: A volume that ignores fsGroup
+    cause: |
+      create "$(before_etcd 'chown 0:0 /volume; chmod 0755 /volume')"
+    names: permission denied
+    advises: init container
+    remedy: |
+      change "$(before_etcd 'chown 0:1001 /volume; chmod 2775 /volume')"
+  - name: limit-range
+    heading: A LimitRange whose default is too low
+    cause: |
+      kubectl create -f - <<END
+      {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "thrifty"},
+       "spec": {"limits": [{"type": "Container", "default": {"memory": "200Mi"}}]}}
+      END
+      create 'resources: {requests: {memory: null}}'
+    names: LimitRange thrifty
+    advises: Raise the memory limit
+    remedy: |
+      change 'resources: {limits: {memory: 2Gi}}'
+  - name: quota
+    heading: A quota without room
+    cause: |
+      kubectl create quota share --hard requests.memory=512Mi
+      create
+    names: "exceeded quota: share"
+    advises: quota
+    remedy: |
+      kubectl patch quota share --type merge -p 'spec: {hard: {requests.memory: 4Gi}}'
+  - name: admission-policy
+    heading: A policy that demands a label
+    cause: |
+      require_label team
+      create
+    names: the label team is required
+    advises: podTemplate
+    remedy: |
+      labelled='podTemplate: {metadata: {labels: {team: shop}}}'
+      change "$labelled, storage: {etcd: {$labelled}}"
   - name: large-request
     heading: A request that no node can meet
     cause: |

@@ -115,3 +115,32 @@ add_profile() {
   first=$(kubectl patch --local -f objects/*ControlPlane-* --type merge -p '{}' -o 'jsonpath={..workerProfiles[0]}')
   configure "workerProfiles: [$first, {name: large, values: {failCgroupV1: false, $1}}]"
 }
+
+# before_etcd SCRIPT: the part of a spec with which root runs it on etcd's volume, before etcd starts.
+before_etcd() {
+  echo "storage: {etcd: {podTemplate: {spec: {initContainers: [{name: open-volume, image: '$BUSYBOX', securityContext: {runAsUser: 0},
+    command: [sh, -ec, '$1'], volumeMounts: [{name: etcd-data, mountPath: /volume}]}]}}}}"
+}
+
+# require_label KEY: refuses the namespace's pods without it. The policy is deleted with the namespace.
+require_label() {
+  local uid metadata
+  uid=$(kubectl get namespace "$NAMESPACE" -o 'jsonpath={.metadata.uid}')
+  metadata="{name: $NAMESPACE, ownerReferences: [{apiVersion: v1, kind: Namespace, name: $NAMESPACE, uid: $uid}]}"
+  kubectl apply -f - <<END
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: $metadata
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NAMESPACE}}
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+  validations: [{expression: "'$1' in object.metadata.labels", message: the label $1 is required}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: $metadata
+spec: {policyName: $NAMESPACE, validationActions: [Deny]}
+END
+  while kubectl run probe --image "$BUSYBOX" --dry-run=server; do sleep 1; done
+}

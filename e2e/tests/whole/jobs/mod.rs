@@ -1,4 +1,4 @@
-//! `provisionJob` in a tenant's namespace, with OpenSSH behind a wrapper, and controller tokens.
+//! `provisionJob` in a tenant's namespace with a mesh and a required label, with OpenSSH behind a wrapper, and controller tokens.
 
 mod tokens;
 
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use testbed::machine::Machine;
 
 use crate::hosts::{BOOTSTRAP, CONTINUE};
+use crate::support::company::{Company, INJECT, TEAM};
 use crate::support::{MACHINE, POD, REMOTE_MACHINE, SECRET, TestRun, eventually, kubectl, name};
 
 pub const NAME: &str = "jobs";
@@ -43,6 +44,9 @@ pub async fn bootstrap_and_clean_a_host(shared: &TestRun) -> Result<()> {
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "identity", "namespace": NAME}, "stringData": identity}),
     ])
     .await?;
+    // Only the control plane's pods have the label, and only they stay out of the mesh.
+    Company(run).inject_proxy().await?;
+    Company(run).require_label(&["pods"]).await?;
 
     demo.apply_objects(&run.bed, &cluster(run, &demo, &pool, &json!({"serviceAccountName": "default"}))?)?;
     mistakes_are_named(run, host).await?;
@@ -134,6 +138,12 @@ fn cluster(run: &TestRun, demo: &Demo, pool: &Pool, pod: &Value) -> Result<Vec<V
     for object in &mut objects {
         match object["kind"].as_str().unwrap_or_default() {
             "RemoteMachine" => object["spec"] = json!({"address": address, "provisionJob": job(pod)}),
+            "K0smotronControlPlane" => {
+                let template =
+                    json!({"podTemplate": {"metadata": {"labels": {TEAM: "shop", INJECT: "false"}}}});
+                k0s::merge(&mut object["spec"]["storage"]["etcd"], template.clone());
+                k0s::merge(&mut object["spec"], template);
+            }
             "K0sWorkerConfig" => {
                 object["spec"]["preK0sCommands"] =
                     json!([format!("echo >> {RUNS}; until [ -e {CONTINUE} ]; do sleep 1; done")]);
@@ -159,7 +169,7 @@ fn job(changes: &Value) -> Value {
     pod.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
     let [ssh, scp] = ["ssh", "scp"].map(|program| format!("tsh -i /identity/key '--proxy=a b' {program}"));
     json!({"sshCommand": ssh, "scpCommand": scp,
-        "jobSpecTemplate": {"spec": {"ttlSecondsAfterFinished": 0, "template": {"spec": pod}}}})
+        "jobSpecTemplate": {"spec": {"ttlSecondsAfterFinished": 0, "template": {"metadata": {"labels": {INJECT: "true"}}, "spec": pod}}}})
 }
 
 fn image() -> Result<PathBuf> {

@@ -4,6 +4,7 @@ pub mod defaults;
 pub mod disks;
 mod full_etcd;
 pub mod overlaps;
+pub mod policies;
 pub mod rounds;
 pub mod self_growth;
 pub mod soak;

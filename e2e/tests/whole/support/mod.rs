@@ -1,5 +1,6 @@
 //! Helpers for all scenarios.
 
+pub mod company;
 mod extension;
 mod faulty_manager;
 mod fleet;

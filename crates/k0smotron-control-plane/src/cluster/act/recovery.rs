@@ -1,7 +1,5 @@
 //! The parts of a restore and of new CAs that handle keys or reach the workload cluster.
 
-use std::collections::BTreeMap;
-
 use anyhow::Context as _;
 use api::backup::REPLACE_CAS;
 use api::hosted::CertificateType;
@@ -39,7 +37,8 @@ impl Actor<'_> {
         }
         let (origin, opened) = (&seen.origin, self.open(&job.snapshot).await?);
         let image = hosted.management.snapshots.image().await?.map_err(anyhow::Error::msg)?;
-        let pod = serde_json::from_value(new_volume::set_spec(seen, wanted)["template"]["spec"].take())?;
+        let model =
+            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(seen, wanted)});
         let (file, claim, member) =
             (opened.file(), &claims::first_with_data(wanted), &format!("{}-0", wanted.names.etcd()));
         let peer_url = &format!("https://{member}.{}:2380", etcd::peers(wanted));
@@ -54,11 +53,10 @@ impl Actor<'_> {
         let objects = Request {
             name: &job.name,
             namespace: &origin.namespace,
-            labels: BTreeMap::new(),
             owner: Some(origin.owner(&job.name)),
             image: &image,
             etcd_image: &request::versions(seen, wanted).1,
-            placement: &hosted.management.snapshots.placement(Some(&pod)),
+            placement: &hosted.management.snapshots.placement(model),
             store: &opened.store,
             signed_at: seen.now,
         }
@@ -66,7 +64,7 @@ impl Actor<'_> {
         let left =
             hosted.read_secret(&origin.namespace, &job.name).await?.and_then(|it| it.creation_timestamp());
         if left.is_some_and(|created| seen.now.duration_since(created.0) < FRESH) {
-            return reconcile.create(&objects.job).await;
+            return snapshot_access::create_job(reconcile, objects).await;
         }
         snapshot_access::start_job(reconcile, objects).await
     }

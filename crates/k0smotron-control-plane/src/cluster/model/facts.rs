@@ -19,7 +19,8 @@ use super::labels::{CLUSTER_UID, OURS};
 use super::names::{of_root_owner, ordinal};
 use super::routes::Port;
 
-pub use pods::{PodFact, config_secret, main_container, pod, pod_problem};
+pub use api::auxiliary_pod::main_container;
+pub use pods::{PodFact, config_secret, pod, pod_problem};
 pub use workload::{SecretFact, data_digest};
 
 /// A StatefulSet.
@@ -66,12 +67,17 @@ impl SetFact {
         serde_json::from_str(&self.claims).unwrap_or_default()
     }
 
-    /// Image of k0s or etcd.
+    /// Image of k0s or etcd, as the manager has written it.
     pub fn image(&self) -> Option<String> {
         // Each reconcile asks several times, so the rest of the template is skipped.
         #[derive(Deserialize)]
         struct Template {
+            metadata: Option<Metadata>,
             spec: Pod,
+        }
+        #[derive(Deserialize)]
+        struct Metadata {
+            annotations: Option<BTreeMap<String, String>>,
         }
         #[derive(Deserialize)]
         struct Pod {
@@ -82,8 +88,10 @@ impl SetFact {
             name: Option<String>,
             image: Option<String>,
         }
-        let containers = serde_json::from_str::<Template>(&self.template).ok()?.spec.containers;
-        containers.into_iter().min_by_key(|one| pods::is_sidecar(one.name.as_deref()))?.image
+        let Template { metadata, spec } = serde_json::from_str(&self.template).ok()?;
+        let is_sidecar = |one: &Container| !matches!(one.name.as_deref(), Some("controller" | "etcd"));
+        let recorded = metadata.and_then(|it| it.annotations?.remove(api::records::IMAGE));
+        recorded.or_else(|| spec.containers.into_iter().min_by_key(is_sidecar)?.image)
     }
 }
 

@@ -60,8 +60,8 @@ pub struct ImageCheckFacts {
     pub pods: Vec<Seen<PodFact>>,
     /// Why a quota or a policy refuses the pod that is due.
     pub refusal: Option<String>,
-    /// It is refused unless it requests CPU and memory.
-    pub needs_requests: bool,
+    /// The index of its variant that the namespace admits.
+    pub variant: usize,
 }
 
 /// One node.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use api::auxiliary_pod;
+use api::records::{IMAGE, image_of};
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
@@ -11,54 +13,50 @@ use crate::cluster::model::facts::{SetFact, main_container};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
-/// What decides whether an image can be pulled, and whether a pod is admitted and may install a seccomp filter.
-const OF_TEMPLATE: [&str; 5] =
-    ["imagePullSecrets", "serviceAccountName", "securityContext", "runtimeClassName", "priorityClassName"];
+/// The limits of CPU and memory, which a quota may demand.
+const LIMITS: (&str, &str) = ("100m", "64Mi");
 
-/// A quota may demand them.
-fn limits() -> Value {
-    json!({"cpu": "100m", "memory": "64Mi"})
-}
-
-/// The same pod for a namespace whose LimitRange or policy demands requests.
-pub fn with_requests(mut pod: DynamicObject) -> DynamicObject {
-    pod.data["spec"]["containers"][0]["resources"]["requests"] = limits();
-    pod
-}
-
-/// The pod for this template. Its name follows from what it tries, so the result for another image never counts. It runs on
-/// the node of the serving pod, which may have an older image under the same tag, and then has the new one at the restart.
-pub fn pod(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<&str>) -> DynamicObject {
-    let main = main_container(&template["spec"]);
+/// The pod for this template, and its variants for a namespace that refuses it. Their name follows from what they try, so the
+/// result for another image never counts. The pod runs on the node of the serving pod, which may have an older image under the
+/// same tag, and then has the new one at the restart.
+pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<&str>) -> Vec<DynamicObject> {
+    let (main, model) = (main_container(&template["spec"]), json!({"spec": {"template": template}}));
     let script = if wanted.spec.is_restricted() { &format!("exec {LAUNCHER} true") } else { "true" };
     // The node may have no CPU left to request. Without any requests, the limits would count as such.
-    let resources = json!({"requests": {"cpu": "0", "memory": "0"}, "limits": limits()});
-    let mut spec = json!({
+    let resources =
+        json!({"requests": {"cpu": "0", "memory": "0"}, "limits": {"cpu": LIMITS.0, "memory": LIMITS.1}});
+    let own = json!({"metadata": {"annotations": {IMAGE: image_of(template)}}, "spec": {
         "restartPolicy": "Never",
         "automountServiceAccountToken": false,
         "enableServiceLinks": false,
+        "securityContext": template["spec"]["securityContext"],
         "containers": [{
             "name": main["name"],
-            "image": main["image"],
+            "image": image_of(template),
             "imagePullPolicy": main["imagePullPolicy"],
             "securityContext": main["securityContext"],
             "command": ["/bin/sh", "-c", script],
             "terminationMessagePolicy": FROM_LOG,
             "resources": resources,
         }],
-    });
-    for field in OF_TEMPLATE {
-        spec[field] = template["spec"][field].clone();
+    }});
+    let mut pod = auxiliary_pod::template(&model, "", own);
+    let name = format!("{}-{}", wanted.names.image_check(), k0s::digest(&pod["spec"]));
+    let serving = auxiliary_pod::template(&json!({"spec": {"template": live.template()}}), "", json!({}));
+    for field in ["nodeSelector", "affinity", "tolerations"] {
+        pod["spec"][field] = serving["spec"][field].clone();
     }
-    let name = format!("{}-{}", wanted.names.image_check(), k0s::digest(&spec));
-    spec["nodeName"] = json!(node);
-    spec["tolerations"] = live.template()["spec"]["tolerations"].take();
-
-    let metadata =
-        |field: &str| serde_json::from_value(template["metadata"][field].clone()).unwrap_or_default();
-    let mut labels: BTreeMap<_, _> = metadata("labels");
-    labels.extend(wanted.origin.labels(Component::ControlPlane));
-    // Without it, neither the Service nor the disruption budget selects the pod.
-    labels.remove("cluster.x-k8s.io/control-plane");
-    wanted.origin.object_with(("v1", "Pod"), &name, labels, metadata("annotations"), json!({"spec": spec}))
+    let anywhere = auxiliary_pod::variants(pod.clone(), &model, LIMITS);
+    pod["spec"]["nodeName"] = json!(node);
+    let object = |mut pod: Value| {
+        let mut map = |field: &str| serde_json::from_value(pod["metadata"][field].take()).unwrap_or_default();
+        let (mut labels, annotations): (BTreeMap<_, _>, _) = (map("labels"), map("annotations"));
+        // The manager watches pods by these.
+        labels.extend(wanted.origin.labels(Component::ControlPlane));
+        // Without it, neither the Service nor the disruption budget selects the pod.
+        labels.remove("cluster.x-k8s.io/control-plane");
+        wanted.origin.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
+    };
+    // A policy may forbid to name a node.
+    auxiliary_pod::variants(pod, &model, LIMITS).into_iter().chain(anywhere).map(object).collect()
 }

@@ -2,6 +2,7 @@
 //! the pod is tried in a dry run (H-78).
 
 use reconcile::Reads;
+use serde_json::json;
 
 use super::Reader;
 use crate::cluster::decide;
@@ -31,12 +32,12 @@ impl Reader<'_> {
         Some(state)
     }
 
-    /// Why the pod that should try a new image would be refused (H-142).
-    pub(super) async fn try_image_check(&self, seen: &Observed) -> Option<String> {
+    /// Which variant of the pod that should try a new image is admitted, or why none is (H-142).
+    pub(super) async fn try_image_check(&self, seen: &Observed) -> Option<(usize, Option<String>)> {
         let check = accepted::is_changing(seen).then(|| Situation::of(seen).ok()?.image_check)??;
-        let pod = (check.state == State::Due).then_some(check.pod)?;
-        let status = self.reconcile.refusal_of_creation(&pod).await.ok()??;
-        super::trial::is_refusal(&status).then(|| reconcile::redact(&status.message, &[]))
+        let pods: Vec<_> =
+            (check.state == State::Due).then_some(&check.variants)?.iter().map(|it| json!(it)).collect();
+        Some(reconcile::first_admitted(self.hosted.context.client(), &seen.origin.namespace, &pods).await)
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.

@@ -18,7 +18,7 @@ use crate::cluster::objects::{etcd, manifests};
 use crate::cluster::rules::adoption::owners;
 use crate::cluster::rules::permits::Permit;
 use crate::cluster::rules::storage::loss::{self, START_EMPTY};
-use crate::cluster::rules::storage::{claims, data_volume};
+use crate::cluster::rules::storage::{claims, data_volume, unbound};
 use crate::cluster::situation::Situation;
 
 /// Marks the Cluster as one that has served.
@@ -75,6 +75,20 @@ pub(super) fn start_empty(
         event::STARTED_EMPTY,
         "the cluster starts with an empty database, without its former data",
     ));
+}
+
+/// The StatefulSet goes first, or it would create the PVCs again.
+pub(super) fn correct_volumes(
+    plan: &mut ClusterPlan,
+    Situation { seen, wanted, .. }: &Situation<'_>,
+    permit: Permit,
+) {
+    let Some(unbound::Outdated { set, claims }) = unbound::next(seen, wanted) else { return };
+    plan.effects.extend(set.map(|set| disrupt::delete_set(permit, seen, set)));
+    plan.effects.extend(claims.iter().map(|claim| disrupt::delete_claim(permit, seen, claim)));
+    plan.disruptive = true;
+    let message = "PVCs that have never had a volume are created again, as the spec describes them";
+    plan.events.push(Event::normal(event::VOLUMES_CORRECTED, message));
 }
 
 fn annotate(seen: &Observed, pod: &str) -> Effect<Action> {

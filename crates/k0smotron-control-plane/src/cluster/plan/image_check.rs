@@ -36,7 +36,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
         plan.independent.extend(needless.map(|pod| disrupt::delete_pod(permit, seen, pod)));
     }
     match check {
-        Some(ImageCheck { pod, state: State::Due }) => plan.independent.push(Effect::create(pod.clone())),
+        Some(ImageCheck { pod, state: State::Due, .. }) => plan.independent.push(Effect::create(pod.clone())),
         Some(ImageCheck { state: State::Running(end) | State::TurnedAway(_, end), .. })
             if seen.now < *end =>
         {

@@ -54,6 +54,7 @@ pub mod pods {
     pub mod failure;
     pub mod hibernation;
     pub mod image_check;
+    pub mod images;
     pub mod missing;
     pub mod rollback;
     pub mod rollout;
@@ -101,5 +102,6 @@ pub mod storage {
     pub mod retention;
     pub mod self_growth;
     pub mod space;
+    pub mod unbound;
     pub mod volumes;
 }

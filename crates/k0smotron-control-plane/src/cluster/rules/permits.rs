@@ -51,6 +51,8 @@ pub enum Disruption {
     RecoverQuorum,
     /// Creates a StatefulSet again, for larger volumes.
     Recreate(Set, Urgency),
+    /// Deletes PVCs that have never had a volume and their StatefulSet, in a cluster that has never served.
+    CorrectVolumes,
     Defragment(Urgency),
     /// Deletes data that a Snapshot or other members have, or that the user has given up.
     DiscardData,
@@ -208,7 +210,7 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
         ScaleToZero(set) => is(&[PvcsDeleted(set)]),
         RecoverQuorum => is(&[CertificatesUnusable, AnyPvcDeleted, Down, PodOnDeadNode]),
         RemoveMember => is(&[AnyPvcDeleted]),
-        ScaleDown | DiscardData => false,
+        ScaleDown | CorrectVolumes | DiscardData => false,
     }
 }
 

@@ -9,7 +9,7 @@ use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, RENDERED, T
 use crate::cluster::objects::{self, customise, etcd_quota, inputs, script};
 use crate::cluster::rules::from_go::conversion::{self, Conversion};
 use crate::cluster::rules::permits::{Disruption, Set, Urgency};
-use crate::cluster::rules::pods::{correction, hibernation, rollback, surge, upgrade};
+use crate::cluster::rules::pods::{correction, hibernation, images, rollback, surge, upgrade};
 use crate::cluster::rules::storage::{lists, space};
 
 /// Whether its pods run, and have no reason to restart.
@@ -44,7 +44,10 @@ impl Situation<'_> {
                 if staying.is_some_and(|set| !script::is_guarded(set)) {
                     script::remove_guard(&mut body);
                 }
-                let customised = |body| customise::template(&self.wanted, customise::CONTROL_PLANE, body);
+                let customised = |body| {
+                    customise::template(&self.wanted, customise::CONTROL_PLANE, body)
+                        .map(|it| images::recorded(it, staying))
+                };
                 // With the script of the release that built it, the StatefulSet needs no write (H-28).
                 let former = staying.and_then(|set| {
                     let former = customised(script::as_in(set, &body)?).ok()?;
@@ -98,10 +101,8 @@ impl Situation<'_> {
             if space::fits_quota(self.seen) {
                 etcd_quota::fit(&mut body);
             }
-            if let Some(set) = &self.seen.etcd
-                && set.fact.replicas > 0
-                && set.annotation(INPUTS) == Some(&inputs)
-            {
+            let staying = self.seen.etcd.as_ref().filter(|set| stays(set, &inputs, ""));
+            if let Some(set) = staying {
                 objects::additions::keep_as_in(set, &mut body);
             }
             let candidate = Candidate {
@@ -111,7 +112,7 @@ impl Situation<'_> {
                 trusted_cas,
                 network: None,
                 data_source: None,
-                body: customise::template(&self.wanted, customise::ETCD, body)?,
+                body: images::recorded(customise::template(&self.wanted, customise::ETCD, body)?, staying),
                 held_back,
             };
             self.etcd_template = correction::choose(self.seen, &self.wanted, Set::Etcd, candidate)

@@ -196,7 +196,7 @@ fn h172_an_upgrade_without_its_tag_takes_the_official_image_and_ends_no_pod_befo
 fn h142_the_pod_requests_nothing_unless_a_policy_demands_it() {
     let mut seen = asked_for(SQLITE, SWITCH);
     let lean = created(&seen).unwrap();
-    seen.placement.image_check.needs_requests = true;
+    seen.placement.image_check.variant = 1;
     let other = created(&seen).unwrap();
     assert_eq!(lean.metadata.name, other.metadata.name);
     let cpu =

@@ -19,7 +19,12 @@ fn disruptions() -> Vec<Disruption> {
     all.extend([Routine, Urgent].map(Disruption::Surge));
     all.extend([Routine, Urgent].map(Disruption::Defragment));
     all.extend([Disruption::ForceDelete, Disruption::Hibernate, Disruption::RemoveMember]);
-    all.extend([Disruption::RecoverQuorum, Disruption::ScaleDown, Disruption::DiscardData]);
+    all.extend([
+        Disruption::RecoverQuorum,
+        Disruption::ScaleDown,
+        Disruption::CorrectVolumes,
+        Disruption::DiscardData,
+    ]);
     all
 }
 

@@ -5,7 +5,7 @@ use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Seen, text, time};
+use super::{Seen, main_container, text, time};
 
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub struct PodFact {
     pub ip: Option<String>,
     /// While it is being deleted: its node, and when it should be gone.
     pub ending: Option<(String, Timestamp)>,
-    /// Image of k0s or etcd.
+    /// Image of k0s or etcd, as the manager has written it.
     pub image: String,
     /// Since when that container has been running.
     pub running_since: Option<Timestamp>,
@@ -136,7 +136,8 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
             .deletion_timestamp
             .filter(|_| object.metadata.deletion_grace_period_seconds > Some(0)))
         .map(|by| (text(&spec["nodeName"]), by.0)),
-        image: text(&main["image"]),
+        image: (object.metadata.annotations.and_then(|mut all| all.remove(api::records::IMAGE)))
+            .unwrap_or_else(|| text(&main["image"])),
         running_since: container.and_then(|container| time(&container["state"]["running"]["startedAt"])),
         problem: unscheduled
             .and_then(|why| why["message"].as_str().map(ToOwned::to_owned))
@@ -157,16 +158,6 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
                 .flatten()
                 .any(|one| one["name"] == "restore-wait"),
     })
-}
-
-pub(super) fn is_sidecar(name: Option<&str>) -> bool {
-    !matches!(name, Some("controller" | "etcd"))
-}
-
-/// The container of k0s or etcd. A service mesh may have put its own first (H-78).
-pub fn main_container(pod_spec: &Value) -> &Value {
-    let all = pod_spec["containers"].as_array().into_iter().flatten();
-    all.min_by_key(|one| is_sidecar(one["name"].as_str())).unwrap_or(&Value::Null)
 }
 
 fn is_about_image(problem: &str) -> bool {

@@ -9,7 +9,7 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 
 use super::rollback;
-use crate::cluster::model::facts::{PodFact, Seen, main_container};
+use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::unpacked::MISSING_IMAGE;
 use crate::cluster::model::wanted::Wanted;
@@ -23,6 +23,8 @@ const TRY_AGAIN: SignedDuration = SignedDuration::from_secs(30);
 pub struct ImageCheck {
     /// The pod that does it.
     pub pod: DynamicObject,
+    /// All forms of that pod, of which the namespace may admit only some.
+    pub variants: Vec<DynamicObject>,
     pub state: State,
 }
 
@@ -45,7 +47,7 @@ pub enum State {
 pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<ImageCheck> {
     let live =
         seen.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
-    let image = main_container(&template.body["spec"])["image"].as_str()?;
+    let image = api::records::image_of(&template.body)?;
     let switches = seen.spec.is_restricted() && !restricted::is_in(live);
     let is_untried = switches || live.fact.image().as_deref() != Some(image);
     // A mistyped version lacks the official image too.
@@ -56,8 +58,8 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
     let serving = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let node = serving.filter_map(|pod| pod.fact.node.as_deref()).min();
     let facts = &seen.placement.image_check;
-    let pod = image_check::pod(wanted, &template.body, &live.fact, node);
-    let pod = if facts.needs_requests { image_check::with_requests(pod) } else { pod };
+    let variants = image_check::pods(wanted, &template.body, &live.fact, node);
+    let pod = variants.get(facts.variant).or(variants.first())?.clone();
     // A check that has begun outlasts the serving pod, whose successor must still get the former template.
     let state = match (facts.pods.iter().find(|it| it.name == pod.name_any()), &facts.refusal) {
         (Some(found), _) => state_of(seen, found),
@@ -69,7 +71,7 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
         (None, Some(_)) => State::Over,
         (None, None) => node.map(|_| State::Due)?,
     };
-    Some(ImageCheck { pod, state })
+    Some(ImageCheck { pod, variants, state })
 }
 
 /// Whether the image is the recommended one, or must be like it.

@@ -76,7 +76,9 @@ impl Missing<'_> {
             return self.without_claim(seen);
         };
         let remedy = self.security_remedy(seen, why).or_else(|| self.remedy(seen, why));
-        let remedy = remedy.unwrap_or_else(|| "fix the cause of this refusal".to_owned());
+        let remedy = remedy.unwrap_or_else(|| {
+            format!("make it comply in {}.podTemplate, or change the policy", self.path(seen))
+        });
         Some(format!("pod {} is refused: {}; {remedy}", self.name, reconcile::redact(why, &[])))
     }
 
@@ -99,13 +101,13 @@ impl Missing<'_> {
         if why.contains("PodSecurity") {
             return self.security_remedy(seen, why);
         }
-        let field = if self.set.name == seen.names().etcd() {
-            "spec.storage.etcd.resources"
-        } else {
-            "spec.resources"
-        };
         let is_limit = why.contains("quota") || why.contains("usage per") || why.contains("ratio per");
-        is_limit.then(|| format!("set {field}, or raise the limits of the namespace"))
+        is_limit.then(|| format!("set {}.resources, or raise the limits of the namespace", self.path(seen)))
+    }
+
+    /// Where the spec has the fields for this pod.
+    fn path(&self, seen: &Observed) -> &'static str {
+        if self.set.name == seen.names().etcd() { "spec.storage.etcd" } else { "spec" }
     }
 
     fn security_remedy(&self, seen: &Observed, why: &str) -> Option<String> {

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use api::records::image_of;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 use super::failure::{self, START_TIMEOUT};
 use super::switch;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret, main_container};
+use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
@@ -75,7 +76,7 @@ pub fn guard(seen: &Observed, which: Set, mut chosen: Template, held_back: bool)
     }
     let Some(change) = Change::of(seen, which) else {
         // The template of a StatefulSet that is created again is on trial too.
-        let own = image(&chosen.body).filter(|_| seen.status.version.is_some()).map(str::to_owned);
+        let own = image_of(&chosen.body).filter(|_| seen.status.version.is_some()).map(str::to_owned);
         chosen.annotations.extend(own.map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
         return chosen;
     };
@@ -118,7 +119,7 @@ pub fn is_rolled_back(template: &Template) -> bool {
 /// The image that stays if the spec names none. One that has never run does not count, so that removing it heals.
 pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
     let good = read::<LastGood>(set, LAST_GOOD);
-    let former = good.as_ref().and_then(|good| image(&good.body)).or(set.annotation(LAST_GOOD_IMAGE));
+    let former = good.as_ref().and_then(|good| image_of(&good.body)).or(set.annotation(LAST_GOOD_IMAGE));
     let image = former.map(str::to_owned).or_else(|| set.fact.image())?;
     let is_missing =
         seen.pods.iter().chain(&seen.etcd_pods).any(|pod| pod.fact.image == image && pod.fact.lacks_image());
@@ -131,7 +132,7 @@ pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> boo
     let is_missing = live.as_ref() == seen.origin.annotations.get(MISSING_IMAGE)
         && proven != live
         && !live.as_ref().is_some_and(|it| image_check::is_running(seen, it));
-    (is_missing || (seen.status.version.is_none() && proven.is_none())) && live.as_deref() != image(next)
+    (is_missing || (seen.status.version.is_none() && proven.is_none())) && live.as_deref() != image_of(next)
 }
 
 /// Whether the spec still asks for a template that was rolled back.
@@ -204,10 +205,6 @@ fn digest(template: &Template) -> String {
     k0s::digest(&json!([INPUTS, ENDPOINT, TRUSTED_CAS].map(|key| template.annotations.get(key))))
 }
 
-fn image(template: &Value) -> Option<&str> {
-    main_container(&template["spec"])["image"].as_str()
-}
-
 fn restart(template: &Template) -> &Value {
     &template.body["metadata"]["annotations"]["k0smotron.io/restart-at"]
 }
@@ -248,7 +245,7 @@ impl<'a> Change<'a> {
 
     /// Another minor version may write before it is Ready, and may have written a restored Snapshot.
     fn can_return(self, from: &Template, to: &LastGood) -> bool {
-        let [wanted, version] = [&from.body, &to.body].map(|body| image(body).and_then(minor));
+        let [wanted, version] = [&from.body, &to.body].map(|body| image_of(body).and_then(minor));
         // Those that are ending count too.
         let newest = self.pods.iter().filter(|pod| pod.fact.revision == self.set.fact.update_revision);
         let mut started = newest.filter(|pod| pod.fact.running_since.is_some() || pod.fact.has_crashed());

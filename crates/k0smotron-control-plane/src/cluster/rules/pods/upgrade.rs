@@ -3,7 +3,7 @@
 use api::Image;
 use api::reasons::cluster::control_plane_up_to_date as up_to_date;
 use api::reasons::cluster::control_plane_up_to_date::UPGRADE_BLOCKED;
-use api::records::ALLOW_UNSAFE_UPDATE;
+use api::records::{ALLOW_UNSAFE_UPDATE, image_of};
 use cluster_api::conditions;
 use jiff::SignedDuration;
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
@@ -94,10 +94,12 @@ fn blocker(seen: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String
         .or_else(|| blocked_etcd(seen, wanted).map(other))
 }
 
-/// The versions of the Ready control plane pods.
+/// The versions of the Ready control plane pods. One whose image does not tell still runs what was reported last.
 pub fn ready_versions(seen: &Observed) -> impl Iterator<Item = Version> {
     let ready = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
-    ready.filter_map(|pod| Image::of(&pod.fact.image).k0s_version())
+    ready.filter_map(|pod| {
+        Image::of(&pod.fact.image).k0s_version().or_else(|| seen.status.version.as_ref()?.parse().ok())
+    })
 }
 
 /// The last message, if it had this cause. Earlier managers have left only the message, with one of these texts.
@@ -194,7 +196,7 @@ fn has_started_above(seen: &Observed, version: (u32, u32)) -> bool {
 /// Records the way back. A pod that cannot pull its image does not show whether an earlier one could.
 pub fn with_way_back(seen: &Observed, mut template: Template) -> Template {
     let former = untried_from(seen).map(str::to_owned).or_else(|| seen.etcd.as_ref()?.fact.image());
-    let to = template.body["spec"]["containers"][0]["image"].as_str().and_then(minor);
+    let to = image_of(&template.body).and_then(minor);
     let is_open =
         |image: &String| minor(image).is_some_and(|from| Some(from) < to && !has_started_above(seen, from));
     template.annotations.remove(UNTRIED_FROM);

@@ -8,7 +8,6 @@ use jiff::SignedDuration;
 use snapshot_access::before::{Gate, Occasion, RECENT, Wait};
 
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::main_container;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::template::{ENDPOINT, Template};
@@ -109,7 +108,7 @@ fn etcd_lacks_a_member(seen: &Observed) -> bool {
 
 /// The upgrade that begins with this template.
 fn raises(seen: &Observed, set: Set, template: &Template) -> Option<Occasion> {
-    let to = minor(main_container(&template.body["spec"])["image"].as_str()?)?;
+    let to = minor(api::records::image_of(&template.body)?)?;
     let from = if let Some(live) = set.of(seen) {
         minor(&live.fact.image()?)?
     } else {

@@ -45,7 +45,7 @@ pub fn initial(seen: &Observed) -> Option<String> {
     let of_template =
         |set: &Seen<SetFact>| bytes(set.fact.claim_templates().first()?.pointer(SIZE)?.as_str()?);
     let existing =
-        set(seen).map_or_else(|| reached(seen), of_template).filter(|size| Some(*size) > given(seen));
+        set(seen).filter(|_| !is_blank(seen)).map_or_else(|| reached(seen), of_template).filter(|size| Some(*size) > given(seen));
     existing
         .map(text)
         .or_else(|| (seen.choice.cannot_expand && lacks_size(seen)).then(|| FIXED_VOLUME_SIZE.to_owned()))
@@ -65,9 +65,14 @@ fn is_open(seen: &Observed) -> bool {
 pub fn lacks_size(seen: &Observed) -> bool {
     is_open(seen)
         && !seen.is_disposable
-        && seen.is_new()
-        && seen.sets().next().is_none()
+        && is_blank(seen)
+        && set(seen).is_none()
         && maximum(seen) >= bytes(FIXED_VOLUME_SIZE)
+}
+
+/// Whether the database has never had a volume, so that its PVCs still follow the spec (H-176).
+fn is_blank(seen: &Observed) -> bool {
+    !seen.has_served() && claims::with_data(seen).all(claims::is_unused)
 }
 
 /// Whether larger PVCs count as a step that has begun. Without a `maxSize` they do only while the database needs more than the

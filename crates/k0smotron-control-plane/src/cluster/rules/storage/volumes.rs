@@ -1,15 +1,17 @@
 //! Claim templates of the StatefulSets.
 //!
 //! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
-//! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
+//! ones, and a condition reports what a spec asks for in vain. Once they have volumes (see [`super::unbound`]), only their
+//! size can change, see [`super::growth`].
 
 use api::defaults::{Backend, VOLUME_SIZE};
 use cluster_api::ValidationError;
+use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde_json::Value;
 
 use super::claims::claims_of;
-use super::{data_volume, database_in_pod, self_growth};
+use super::{data_volume, database_in_pod, self_growth, unbound};
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
@@ -18,9 +20,12 @@ use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{control_plane, etcd, nats};
 use crate::cluster::rules::from_go::go_template;
+use crate::cluster::rules::permits::Set;
 
 /// Where a claim template has its size.
 pub(super) const SIZE: &str = "/spec/resources/requests/storage";
+/// Annotation of a StatefulSet: the claim templates with which it was created, before admission has changed them (H-175).
+const ASKED: &str = "k0smotron.io/claim-templates";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
 const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 
@@ -159,12 +164,11 @@ pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
 pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    let of_etcd = seen.etcd.as_ref().filter(|_| wanted.runs_etcd());
-    for (set, templates, storage) in [
-        (seen.control_plane.as_ref(), control_plane::claims(wanted), None),
-        (of_etcd, etcd::claims(wanted), Some("etcd")),
-    ] {
-        for (live, new) in set.iter().flat_map(|set| set.fact.claim_templates()).zip(templates) {
+    for (which, storage) in [(Set::ControlPlane, None), (Set::Etcd, Some("etcd"))] {
+        let is_fixed =
+            (which != Set::Etcd || wanted.runs_etcd()) && unbound::of(seen, wanted, which).is_none();
+        let live = which.of(seen).filter(|_| is_fixed).map_or_default(asked_templates);
+        for (live, new) in live.into_iter().zip(new_templates(seen, wanted, which)) {
             let storage = storage.or(is_of_nats(wanted, &new).then_some("nats"));
             for (path, live, new) in differences(&live["spec"], &new["spec"], "") {
                 let field = match (storage, path.as_str()) {
@@ -190,7 +194,8 @@ pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
 /// An error if the spec asks for another data volume. The pods could not be created, because the StatefulSet keeps its
 /// claim templates, or they would start without their data.
 pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
-    let set = &seen.control_plane.as_ref()?.fact;
+    let set =
+        &seen.control_plane.as_ref().filter(|_| unbound::of(seen, wanted, Set::ControlPlane).is_none())?.fact;
     let live = set.claim_templates();
     let name = live
         .iter()
@@ -257,15 +262,31 @@ pub(crate) fn stateful_set(
     replicas: i32,
     template: &Template,
 ) -> DynamicObject {
-    let (live, mut new) = match part {
-        Part::Etcd => (seen.etcd.as_ref(), etcd::claims(wanted)),
-        _ => (seen.control_plane.as_ref(), control_plane::claims(wanted)),
-    };
+    let which = if part == Part::Etcd { Set::Etcd } else { Set::ControlPlane };
+    let (live, new) = (which.of(seen), new_templates(seen, wanted, which));
     let build = if part == Part::Etcd { etcd::stateful_set } else { control_plane::stateful_set };
+    let asked = match live {
+        Some(live) => live.annotation(ASKED).map(str::to_owned),
+        None => (!new.is_empty()).then(|| Value::from(new.clone()).to_string()),
+    };
+    let mut set = build(wanted, replicas, &live_or_new(seen, wanted, live, new), template);
+    set.annotations_mut().extend(asked.map(|asked| (ASKED.to_owned(), asked)));
+    go_template::inherit(live, set)
+}
+
+/// The claim templates that a new StatefulSet would get.
+pub fn new_templates(seen: &Observed, wanted: &Wanted<'_>, which: Set) -> Vec<Value> {
+    let mut new = if which == Set::Etcd { etcd::claims(wanted) } else { control_plane::claims(wanted) };
     if let Some(request) = new.first_mut().and_then(|template| template.pointer_mut(SIZE))
-        && let Some(size) = grown(seen, part == Part::Etcd)
+        && let Some(size) = grown(seen, which == Set::Etcd)
     {
         *request = size.into();
     }
-    go_template::inherit(live, build(wanted, replicas, &live_or_new(seen, wanted, live, new), template))
+    new
+}
+
+/// Those with which this one was created.
+pub fn asked_templates(set: &Seen<SetFact>) -> Vec<Value> {
+    let recorded = set.annotation(ASKED).and_then(|text| serde_json::from_str(text).ok());
+    recorded.unwrap_or_else(|| set.fact.claim_templates())
 }

@@ -10,7 +10,7 @@ use super::world::World;
 use crate::cluster::model::facts::{ClaimFact, PodFact, Seen, SetFact, config_secret, main_container};
 use crate::cluster::objects::keyring::{KEYS, stamp};
 
-/// A flag with this word makes a container exit, and an image with it cannot be pulled.
+/// A flag with this word makes a container exit, an image with it cannot be pulled, and a storage class of this name has no volumes.
 pub const TYPO: &str = "mistyped";
 const FAILED_JOIN: &str = "Error (exit code 1): discovery failed: cannot fetch cluster info from peer urls";
 pub const NODES: i32 = 3;
@@ -199,8 +199,11 @@ impl World {
 
     pub fn create_claim(&mut self, name: String, spec: &Value) -> &mut Seen<ClaimFact> {
         let requested = spec["resources"]["requests"]["storage"].as_str().unwrap().to_owned();
-        let claim =
-            self.new_object(name, ClaimFact { phase: "Pending".into(), requested, ..ClaimFact::default() });
+        let class = spec["storageClassName"].as_str().unwrap_or_default().to_owned();
+        let claim = self.new_object(
+            name,
+            ClaimFact { phase: "Pending".into(), requested, class, ..ClaimFact::default() },
+        );
         self.changed();
         self.api.claims.push(claim);
         self.api.claims.last_mut().unwrap()
@@ -261,7 +264,8 @@ impl World {
     fn schedule(&mut self, pod: &mut Seen<PodFact>) {
         // A StatefulSet also creates the missing PVCs of Pending pods.
         let set = self.database().0.filter(|_| pod.fact.has_claim).cloned();
-        let has_claim = set.is_none_or(|set| self.provide_claim(&set, &pod.name));
+        let has_claim = set.is_none_or(|set| self.provide_claim(&set, &pod.name))
+            && !(pod.fact.has_claim && self.claim_of(&pod.name).is_some_and(|it| it.fact.class == TYPO));
         let candidates = if pod.fact.has_claim { 1 } else { NODES };
         let first = self.home_of(pod);
         let mut nodes = (0..candidates).map(|next| (first + next) % NODES);

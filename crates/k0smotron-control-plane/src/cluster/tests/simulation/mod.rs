@@ -32,6 +32,7 @@ mod self_growth;
 mod snapshots;
 mod story;
 mod survivor;
+mod unbound;
 mod user;
 mod world;
 

@@ -74,7 +74,8 @@ impl World {
         Self { seed: story.seed, budget: story.budget, ..settled }
     }
 
-    fn created(Shape { replicas, members }: Shape) -> Self {
+    /// A cluster that no reconcile has seen yet.
+    pub fn applied(Shape { replicas, members }: Shape) -> Self {
         let mut world = Self { api: with_spec("replicas: 1"), ..Self::default() };
         world.edit(&json!({
             "replicas": replicas,
@@ -97,8 +98,13 @@ impl World {
         world.distinguish_cas();
         world.api.created = Some(world.api.now);
         world.api.recovery.unmovable = Some(Vec::new());
+        world
+    }
+
+    fn created(shape: Shape) -> Self {
+        let mut world = Self::applied(shape);
         world.pass(120);
-        if members >= 0 {
+        if shape.members >= 0 {
             world.happens(Event::Snapshot);
         }
         world.pass(120);

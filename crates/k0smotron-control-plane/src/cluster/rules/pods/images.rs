@@ -1,0 +1,30 @@
+//! Which image a pod was given. Admission may replace it by a digest or by a copy of another name, so versions are read from
+//! our own record in the pod template (H-175).
+
+use api::records::IMAGE;
+use serde_json::Value;
+
+use crate::cluster::model::facts::{Seen, SetFact, main_container};
+use crate::cluster::model::observed::Observed;
+
+/// A pod template with that record. The pods of `staying` get it only when they restart anyway (H-28).
+pub fn recorded(mut template: Value, staying: Option<&Seen<SetFact>>) -> Value {
+    if staying.is_none_or(|set| set.fact.template.contains(&format!("\"{IMAGE}\":"))) {
+        template["metadata"]["annotations"][IMAGE] = main_container(&template["spec"])["image"].clone();
+    }
+    template
+}
+
+/// Gives pods without that record the image of the pod template from which they were created.
+pub fn fill_in(seen: &mut Observed) {
+    for (set, pods) in [(&seen.control_plane, &mut seen.pods), (&seen.etcd, &mut seen.etcd_pods)] {
+        let Some(set) = set.as_ref().filter(|set| set.fact.current) else { continue };
+        for pod in pods.iter_mut().filter(|pod| pod.fact.revision == set.fact.update_revision) {
+            if pod.annotation(IMAGE).is_none()
+                && let Some(image) = set.fact.image()
+            {
+                pod.fact.image = image;
+            }
+        }
+    }
+}

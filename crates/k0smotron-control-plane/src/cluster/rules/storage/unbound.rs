@@ -1,0 +1,63 @@
+//! Volumes that have never held data follow the spec (H-176).
+//!
+//! Kubernetes lets neither a claim template nor an unbound PVC change. So both are deleted, and the next StatefulSet
+//! creates its own PVCs.
+
+use serde_json::Value;
+
+use super::claims::{claims_of, is_unused};
+use super::{retention, volumes};
+use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::recovery::new_volume::CREATED_FOR;
+
+/// What is deleted so that the next PVCs follow the spec.
+pub struct Outdated<'a> {
+    pub set: Option<&'a Seen<SetFact>>,
+    pub claims: Vec<&'a Seen<ClaimFact>>,
+}
+
+/// That for the first StatefulSet which needs it.
+pub fn next<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<Outdated<'a>> {
+    Set::BOTH.into_iter().find_map(|which| of(seen, wanted, which))
+}
+
+/// That for this StatefulSet, if anything is outdated and all of it can go.
+pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Outdated<'a>> {
+    if seen.has_served() || seen.origin.go.is_some() || (which == Set::Etcd && !wanted.runs_etcd()) {
+        return None;
+    }
+    let set_name = if which == Set::Etcd { wanted.names.etcd() } else { wanted.names.control_plane() };
+    let claims = |templates: &[Value]| -> Vec<_> {
+        let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
+        names.flat_map(|name| claims_of(seen, name, &set_name)).collect()
+    };
+    // The label shows that a PVC has had a volume before, as one that Velero is restoring.
+    let is_empty = |claim: &Seen<ClaimFact>| is_unused(claim) && !claim.labels.contains_key(CLUSTER_UID);
+    let new = volumes::new_templates(seen, wanted, which);
+    let Some(set) = which.of(seen) else {
+        // A deleted cluster of this name, or an interrupted correction, may have left some.
+        let mut left = claims(&new);
+        left.retain(|it| {
+            is_empty(it) && !it.deleting && !it.fact.is_prefilled && it.annotation(CREATED_FOR).is_none()
+        });
+        return (!left.is_empty() && !seen.origin.reuses_volumes())
+            .then_some(Outdated { set: None, claims: left });
+    };
+    let is_as_wanted = |old: &Value| {
+        new.iter().any(|it| it["metadata"]["name"] == old["metadata"]["name"] && it["spec"] == old["spec"])
+    };
+    let (kept, changed): (Vec<_>, Vec<_>) = volumes::asked_templates(set).into_iter().partition(is_as_wanted);
+    let can_go = |it: &&Seen<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);
+    // Without its StatefulSet, a PVC that lacks our label would count as that of a former cluster.
+    let can_stay = |it: &&Seen<ClaimFact>| is_unused(it) || seen.origin.has_labelled(*it);
+    let is_settled = !set.deleting && !set.fact.recorded && retention::keep(seen, set, false).is_none();
+    (!changed.is_empty()
+        && is_settled
+        && claims(&changed).iter().all(can_go)
+        && claims(&kept).iter().all(can_stay))
+    .then(|| Outdated { set: Some(set), claims: claims(&changed) })
+}

@@ -1,0 +1,73 @@
+//! Versions are known whatever admission makes of an image's name (H-175).
+
+use api::records::IMAGE;
+use serde_json::{Value, json};
+
+use super::settled::{condition, settled};
+use super::world::{reconciled, with_spec};
+use crate::cluster::model::facts;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+use crate::cluster::rules::pods::images;
+
+const NOW: &str = "version: v1.36.3+k0s.2";
+
+/// A serving cluster whose pods have this image. `has_record`: its templates are not those of an earlier release.
+fn rewritten(image: &str, has_record: bool, in_templates_too: bool) -> Observed {
+    let mut seen = settled(NOW);
+    for (set, pods) in [(&mut seen.control_plane, &mut seen.pods), (&mut seen.etcd, &mut seen.etcd_pods)] {
+        let set = &mut set.as_mut().unwrap().fact;
+        let mut template = set.template();
+        if !has_record {
+            template["metadata"]["annotations"].as_object_mut().unwrap().remove(IMAGE).unwrap();
+        }
+        let mut pod = template.clone();
+        pod["spec"]["containers"][0]["image"] = json!(image);
+        set.template = if in_templates_too { &pod } else { &template }.to_string();
+        pods[0].annotations = serde_json::from_value(pod["metadata"]["annotations"].clone()).unwrap();
+        pods[0].fact.image = facts::pod(serde_json::from_value(pod).unwrap()).unwrap().image;
+    }
+    seen.status.version = None;
+    images::fill_in(&mut seen);
+    seen
+}
+
+fn is_blocked(mut seen: Observed, spec: &str) -> bool {
+    seen.spec = with_spec(spec).spec;
+    condition(&plan(&seen), "ControlPlaneUpToDate").reason == "UpgradeBlocked"
+}
+
+#[test]
+fn h175_the_version_is_reported_and_a_downgrade_is_held_back() {
+    for image in ["quay.io/k0sproject/k0s@sha256:01", "mirror.test/hardened:v1.35.1-k0s.0"] {
+        for (has_record, in_templates_too) in [(true, false), (true, true), (false, false)] {
+            let (seen, case) =
+                (rewritten(image, has_record, in_templates_too), (image, has_record, in_templates_too));
+            assert_eq!(plan(&seen).status.unwrap().version.as_deref(), Some("v1.36.3+k0s.2"), "{case:?}");
+            assert!(is_blocked(seen.clone(), "version: v1.35.1+k0s.0"), "{case:?}");
+            assert!(
+                is_blocked(seen, &format!("{NOW}\nstorage: {{etcd: {{image: 'etcd:v3.6.14'}}}}")),
+                "{case:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn h175_a_pinned_template_of_an_earlier_release_runs_the_version_of_its_spec() {
+    let mut seen = rewritten("k0s@sha256:01", false, true);
+    seen.status.version = plan(&seen).status.unwrap().version;
+    assert_eq!(seen.status.version.as_deref(), Some("v1.36.3+k0s.2"));
+    assert!(is_blocked(seen, "version: v1.35.1+k0s.0"));
+}
+
+#[test]
+fn h28_pods_get_the_record_only_when_they_restart_anyway() {
+    let records = |seen: &Observed| -> Vec<Value> {
+        seen.sets().map(|set| set.fact.template()["metadata"]["annotations"][IMAGE].take()).collect()
+    };
+    let mut seen = reconciled(rewritten("k0s@sha256:01", false, false));
+    assert_eq!(records(&seen), [Value::Null, Value::Null]);
+    seen.spec = with_spec("version: v1.36.4+k0s.0").spec;
+    assert_eq!(records(&reconciled(seen)), [Value::Null, json!("quay.io/k0sproject/k0s:v1.36.4-k0s.0")]);
+}

@@ -1,0 +1,91 @@
+//! PVCs that have never had a volume follow the spec, and no others are deleted for that (H-176).
+
+use super::settled::condition;
+use super::world::{applied, effects, exposed, named, reconciled, with_keys, with_spec};
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+
+const TYPO: &str = "storage: {etcd: {persistence: {storageClass: standrad}}}";
+const RIGHT: &str = "storage: {etcd: {persistence: {storageClass: standard}}}";
+const CLAIM: &str = "etcd-data-kmc-one-etcd-0";
+const ON_A_PVC: &str = "storage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}}";
+
+fn pending(seen: &Observed, name: &str) -> Seen<ClaimFact> {
+    let mut claim = named(seen, name, ClaimFact { phase: "Pending".into(), ..ClaimFact::default() });
+    claim.labels.clear();
+    claim
+}
+
+/// A new cluster whose PVC gets no volume, and whose spec has changed since.
+fn stuck(before: &str, claim: &str, after: &str) -> Observed {
+    let mut seen = reconciled(reconciled(exposed(with_keys(with_spec(before)))));
+    seen.claims.push(pending(&seen, claim));
+    seen.spec = with_spec(after).spec;
+    seen
+}
+
+fn deleted(seen: &Observed) -> Vec<String> {
+    effects(&plan(seen)).iter().filter_map(|it| Some(it.strip_prefix("delete ")?.to_owned())).collect()
+}
+
+#[test]
+fn h176_class_size_name_and_type_follow_the_spec() {
+    let (renamed, without) =
+        (ON_A_PVC.replace("data", "other"), "storage: {type: kine}\npersistence: {type: emptyDir}");
+    for (before, after, set, claim) in [
+        (TYPO, RIGHT, "kmc-one-etcd", CLAIM),
+        (&TYPO.replace("storageClass: standrad", "size: 9Ti"), "replicas: 1", "kmc-one-etcd", CLAIM),
+        (ON_A_PVC, &renamed, "kmc-one", "data-kmc-one-0"),
+        (ON_A_PVC, without, "kmc-one", "data-kmc-one-0"),
+    ] {
+        assert!(deleted(&stuck(before, claim, before)).is_empty(), "{before}");
+        let seen = stuck(before, claim, after);
+        assert_eq!(
+            deleted(&seen),
+            [format!("StatefulSet {set}"), format!("PersistentVolumeClaim {claim}")],
+            "{after}"
+        );
+        assert!(
+            plan(&seen).disruptive && condition(&plan(&seen), "Reconciled").reason == "Reconciled",
+            "{after}"
+        );
+    }
+}
+
+#[test]
+fn h176_a_pvc_that_is_left_goes_before_the_next_stateful_set_is_created() {
+    let mut seen = stuck(TYPO, CLAIM, RIGHT);
+    seen.etcd = None;
+    assert_eq!(effects(&plan(&seen)), [format!("delete PersistentVolumeClaim {CLAIM}")]);
+    seen.claims.clear();
+    let set = applied(&seen, ("StatefulSet", "kmc-one-etcd"));
+    assert_eq!(set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "standard");
+}
+
+#[test]
+fn h176_whatever_may_have_data_stays() {
+    let cases: [fn(&mut Observed); 5] = [
+        |seen| seen.claims[0].fact.phase = "Bound".into(),
+        |seen| seen.claims[0].fact.volume = "retained".into(),
+        |seen| seen.claims[0].labels = named(seen, "", ()).labels,
+        |seen| (seen.claims[0].fact.is_prefilled, seen.claims[0].created) = (true, None),
+        |seen| seen.status.version = Some("v1.36.3+k0s.2".into()),
+    ];
+    for (case, change) in cases.into_iter().enumerate() {
+        let mut seen = stuck(TYPO, CLAIM, RIGHT);
+        change(&mut seen);
+        assert!(deleted(&seen).is_empty(), "{case}");
+        seen.etcd = None;
+        assert!(deleted(&seen).is_empty(), "{case}");
+    }
+}
+
+#[test]
+fn h175_a_class_that_admission_has_rewritten_is_no_change_of_the_spec() {
+    let mut seen = stuck(TYPO, CLAIM, TYPO);
+    let set = &mut seen.etcd.as_mut().unwrap().fact;
+    set.claims = set.claims.replace("standrad", "company");
+    assert!(deleted(&seen).is_empty());
+    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "Reconciled");
+}
