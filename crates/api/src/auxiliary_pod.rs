@@ -1,18 +1,20 @@
 //! Pods that work for a cluster beside its own: Jobs, trials and workers. They are modelled on one of its StatefulSets, so
 //! that the namespace's policies admit them too (H-174).
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::core::{Selector, SelectorExt as _};
 use serde_json::{Map, Value, json};
 
 use crate::quantity::is_less;
 
-/// The fields that decide where a pod may run, and how it gets its images.
-const INHERITED: [&str; 7] = [
+/// The fields that decide where a pod may run, and how it gets its images. A service account may bring credentials, so it is
+/// not among them.
+const INHERITED: [&str; 6] = [
     "nodeSelector",
     "tolerations",
     "schedulerName",
     "priorityClassName",
     "runtimeClassName",
-    "serviceAccountName",
     "imagePullSecrets",
 ];
 /// Parts of the keys of labels and annotations that describe the model itself: its cluster, containers, volumes, ports and address.
@@ -48,7 +50,7 @@ pub fn template(model: &Value, component: &str, own: Value) -> Value {
         spec.insert("affinity".to_owned(), json!({"nodeAffinity": nodes}));
     }
     if own["spec"]["restartPolicy"] == "Never" {
-        // The pod never becomes Ready, so a Service or a disruption budget that selects the user's labels ignores it.
+        // The pod never becomes Ready, so a Service that selects the user's labels sends it no requests.
         spec.insert("readinessGates".to_owned(), json!([{"conditionType": "ServesRequests"}]));
     }
     let metadata =
@@ -58,22 +60,54 @@ pub fn template(model: &Value, component: &str, own: Value) -> Value {
     template
 }
 
-/// A pod template, followed by the same with other resources for a namespace that refuses it. `cpu` and `memory` are enough
-/// for its work. Equal requests and limits meet any ratio, and the model's amounts any minimum and maximum.
-pub fn variants(template: Value, model: &Value, (cpu, memory): (&str, &str)) -> Vec<Value> {
+/// A pod template, followed by its variants for a namespace that refuses it. `needs` is the CPU and the memory for its work.
+pub fn variants(template: &Value, model: &Value, needs: (&str, &str)) -> Vec<Value> {
     let pod = &model["spec"]["template"]["spec"];
-    let main = main_container(pod);
-    let at_least = |name: &str, needed| {
-        let amount = ["requests", "limits"].iter().find_map(|kind| main["resources"][kind][name].as_str());
+    let mut all = with_other_resources(&without_repelled_labels(template.clone(), pod), pod, needs);
+    if all.first() != Some(template) {
+        all.extend(with_other_resources(template, pod, needs));
+    }
+    all
+}
+
+/// The scheduler keeps a pod away from the nodes of those whose anti-affinity selects it, and a Job may need such a node.
+fn without_repelled_labels(mut template: Value, pod: &Value) -> Value {
+    let terms = &pod["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+    for term in terms.as_array().into_iter().flatten() {
+        let selector: LabelSelector =
+            serde_json::from_value(term["labelSelector"].clone()).unwrap_or_default();
+        let expressions = selector.match_expressions.iter().flatten().map(|it| &it.key);
+        let mut keys: Vec<_> =
+            selector.match_labels.iter().flat_map(|all| all.keys()).chain(expressions).collect();
+        // Network policies select by this one.
+        keys.sort_by_key(|key| *key == "app");
+        for key in keys {
+            let labels = serde_json::from_value(template["metadata"]["labels"].clone()).unwrap_or_default();
+            if Selector::try_from(selector.clone()).is_ok_and(|it| it.matches(&labels)) {
+                template["metadata"]["labels"].as_object_mut().and_then(|all| all.remove(key));
+            }
+        }
+    }
+    template
+}
+
+/// Equal requests and limits meet any ratio, and the model's amounts any minimum and maximum. No variant but the last
+/// requests less than the template, which may reserve room on the node of a new volume.
+fn with_other_resources(template: &Value, pod: &Value, (cpu, memory): (&str, &str)) -> Vec<Value> {
+    fn at_least<'a>(container: &'a Value, name: &str, needed: &'a str) -> &'a str {
+        let amount =
+            ["requests", "limits"].iter().find_map(|kind| container["resources"][kind][name].as_str());
         amount.filter(|amount| is_less(needed, amount)).unwrap_or(needed)
-    };
+    }
+    let (own, main) = (&template["spec"]["containers"][0], main_container(pod));
     let mut all = vec![template.clone()];
-    for (cpu, memory) in [(cpu, memory), (at_least("cpu", cpu), at_least("memory", memory))] {
+    let (cpu, memory) = (at_least(own, "cpu", cpu), at_least(own, "memory", memory));
+    for (cpu, memory) in [(cpu, memory), (at_least(main, "cpu", cpu), at_least(main, "memory", memory))] {
         let amounts = json!({"cpu": cpu, "memory": memory});
         let resources = json!({"resources": {"requests": amounts, "limits": amounts}});
-        all.push(with_containers(&template, |container| k0s::merge(container, resources.clone())));
+        all.push(with_containers(template, |container| k0s::merge(container, resources.clone())));
     }
-    let mut last = with_containers(&template, |container| {
+    let mut last = with_containers(template, |container| {
         container["resources"] = main.get("resources").cloned().unwrap_or(json!({}));
         if let Some(policy) = main.get("imagePullPolicy") {
             container["imagePullPolicy"] = policy.clone();
@@ -155,7 +189,7 @@ mod tests {
         let tried = |of_model: &Value| -> Vec<Value> {
             let container = json!([{"resources": small}]);
             let own = json!({"spec": {"initContainers": container, "containers": container}});
-            let all = variants(own, &model(of_model), ("250m", "512Mi"));
+            let all = variants(&own, &model(of_model), ("250m", "512Mi"));
             assert!(all.iter().all(|it| it["spec"]["initContainers"] == it["spec"]["containers"]));
             all.iter().map(|it| it["spec"]["containers"][0]["resources"].clone()).collect()
         };
@@ -163,5 +197,20 @@ mod tests {
         let large = json!({"requests": {"cpu": "100m", "memory": "1Gi"}, "limits": {"memory": "2Gi"}});
         assert_eq!(tried(&large), [small.clone(), equal("250m", "512Mi"), equal("250m", "1Gi"), large]);
         assert_eq!(tried(&json!({})), [small.clone(), equal("250m", "512Mi"), json!({})]);
+    }
+
+    #[test]
+    fn h174_labels_that_would_keep_a_job_off_the_databases_node_are_a_last_resort() {
+        for (selector, kept) in [
+            (json!({"app": "k0smotron", "team": "shop"}), [true, false]),
+            (json!({"app": "k0smotron"}), [false, true]),
+            (json!({"app": "k0smotron", "cluster": "a"}), [true, true]),
+        ] {
+            let mut model = model(&json!({}));
+            model["spec"]["template"]["spec"]["affinity"]["podAntiAffinity"] = json!({"requiredDuringSchedulingIgnoredDuringExecution": [{"labelSelector": {"matchLabels": selector}}]});
+            let all = variants(&template(&model, "job", json!({})), &model, ("1", "1Gi"));
+            let has = |pod: &Value| ["app", "team"].map(|key| pod["metadata"]["labels"][key].is_string());
+            assert_eq!((has(&all[0]), has(&all[all.len() - 1])), (kept, [true, true]), "{selector}");
+        }
     }
 }

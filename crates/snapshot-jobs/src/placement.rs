@@ -28,6 +28,7 @@ impl Placement {
         .map(|field| (field, own.get(field).unwrap_or(&shared[field]).clone()));
         let spec = json!({
             "imagePullSecrets": pod["imagePullSecrets"],
+            "serviceAccountName": pod["serviceAccountName"],
             "hostUsers": pod["hostUsers"],
             "securityContext": Value::from_iter(security),
         });

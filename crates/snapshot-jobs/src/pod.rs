@@ -38,7 +38,7 @@ struct Pod {
 pub fn templates(request: &Request<'_>, work: &Work<'_>, labels: &Value) -> Vec<Value> {
     let (own, model) =
         (json!({"metadata": {"labels": labels}, "spec": spec(request, work)}), &request.placement.model);
-    auxiliary_pod::variants(auxiliary_pod::template(model, COMPONENT, own), model, NEEDS)
+    auxiliary_pod::variants(&auxiliary_pod::template(model, COMPONENT, own), model, NEEDS)
 }
 
 fn spec(request: &Request<'_>, work: &Work<'_>) -> Value {

@@ -60,6 +60,7 @@ pub fn receivers(claim: &Value, set: &Value) -> Vec<Value> {
             "automountServiceAccountToken": false,
             "restartPolicy": "Never",
             "terminationGracePeriodSeconds": 1,
+            "serviceAccountName": template["spec"]["serviceAccountName"],
             "securityContext": template["spec"]["securityContext"],
             "containers": [{
                 "name": container["name"],
@@ -72,7 +73,7 @@ pub fn receivers(claim: &Value, set: &Value) -> Vec<Value> {
             "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name(claim)}}],
         },
     });
-    auxiliary_pod::variants(auxiliary_pod::template(set, "persist", own), set, ("250m", "128Mi"))
+    auxiliary_pod::variants(&auxiliary_pod::template(set, "persist", own), set, ("250m", "128Mi"))
 }
 
 #[test]

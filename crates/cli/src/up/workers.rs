@@ -74,10 +74,13 @@ impl Objects {
         let (model, own) = (model(hosted), json!({"metadata": {"labels": labels}, "spec": pod}));
         let template = auxiliary_pod::template(&model, COMPONENT, own);
         let mut templates =
-            auxiliary_pod::variants(template, &model, (LEAST_CPU_LIMIT, &options.worker_memory));
+            auxiliary_pod::variants(&template, &model, (LEAST_CPU_LIMIT, &options.worker_memory));
         templates.retain(|it| {
             it["spec"]["containers"][0]["resources"]["limits"]["memory"] == options.worker_memory
         });
+        for template in &mut templates {
+            k0s::merge(&mut template["metadata"]["labels"], labels.clone());
+        }
         let set = json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata,
             "spec": {

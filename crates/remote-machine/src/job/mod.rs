@@ -87,9 +87,7 @@ impl Jobs {
             let pods = reconcile::pods_of(("batch/v1", "Job"), &name, templates);
             reconcile::first_admitted(&self.client, &namespace, &pods).await
         };
-        if first_admitted(&[json!(template)]).await.1.is_none() {
-            return false;
-        }
+        let (_, own_refusal @ Some(_)) = first_admitted(&[json!(template)]).await else { return false };
         let cluster = cluster_api::cluster_name_label(&self.remote.metadata).unwrap_or_default();
         let hosted =
             ListParams::default().labels(&format!("app=k0smotron,cluster={cluster},component=cluster"));
@@ -98,8 +96,10 @@ impl Jobs {
             set.map_or_else(|| json!({"metadata": {"labels": self.remote.labels()}}), |set| json!(set));
         let variants = objects::variants(template, &model);
         let (index, refusal) = first_admitted(&variants).await;
-        if let (None, Ok(admitted)) = (&refusal, serde_json::from_value(variants[index].clone())) {
-            *template = admitted;
+        if refusal != own_refusal
+            && let Ok(variant) = serde_json::from_value(variants[index].clone())
+        {
+            *template = variant;
         }
         refusal.is_some()
     }
@@ -141,12 +141,14 @@ impl Jobs {
         let result = loop {
             // Either a change or the time is a reason to look.
             let _ = tokio::time::timeout(patience, changes.next()).await;
-            let Some(job) = self.find(wanted, uid).await? else {
+            let Some(mut job) = self.find(wanted, uid).await? else {
                 break Err(outcome::failure(
                     wanted,
                     "was deleted before its result was read; the next one continues its work",
                 ));
             };
+            // Admission may have added containers to its template.
+            job.spec.clone_from(&wanted.spec);
             let mut pods = self.api::<Pod>().list(&ListParams::default().labels(&of_job)).await?.items;
             pods.sort_by_key(|pod| Reverse(pod.creation_timestamp().map(|time| time.0)));
             if outcome::end(&job).is_some() {

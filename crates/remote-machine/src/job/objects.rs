@@ -77,6 +77,14 @@ pub(super) fn objects(remote: &RemoteMachine, how: &ProvisionJob, batch: &Batch)
     let spec = template.spec.unwrap_or_default();
     let mut pod = spec.template;
     mount(pod.spec.get_or_insert_default(), secret.name_any(), items.into());
+    // Network policies select k0smotron's pods by it.
+    let (key, value) = LABELS[0];
+    pod.metadata
+        .get_or_insert_default()
+        .labels
+        .get_or_insert_default()
+        .entry(key.to_owned())
+        .or_insert_with(|| value.to_owned());
     let deadline = i64::try_from((batch.limit + START_LIMIT).as_secs()).ok();
     let spec = JobSpec {
         template: pod,
@@ -97,7 +105,7 @@ pub(super) fn objects(remote: &RemoteMachine, how: &ProvisionJob, batch: &Batch)
 pub(super) fn variants(own: &PodTemplateSpec, model: &Value) -> Vec<Value> {
     let template = auxiliary_pod::template(model, LABELS[1].1, json!(own));
     let has_resources = own.spec.iter().flat_map(|it| &it.containers).any(|it| it.resources.is_some());
-    if has_resources { vec![template] } else { auxiliary_pod::variants(template, model, ("100m", "256Mi")) }
+    if has_resources { vec![template] } else { auxiliary_pod::variants(&template, model, ("100m", "256Mi")) }
 }
 
 fn mount(pod: &mut PodSpec, secret: String, items: Vec<KeyToPath>) {

@@ -80,9 +80,9 @@ fn fill_from(
         fill(object, "version", &cluster["status"]["version"], entry);
     }
     // For us the default image means the running one. Go would upgrade to it, across any number of minor versions.
-    let container = list(&etcd["spec"]["template"]["spec"]["containers"]).find(|it| it["name"] == "etcd");
+    let running = api::records::image_of(&etcd["spec"]["template"]);
     let is_default = ["", ETCD_IMAGE].contains(&text(&object["spec"]["storage"]["etcd"]["image"]));
-    if let Some(image) = container.map(|it| text(&it["image"])).filter(|it| is_default && *it != ETCD_IMAGE) {
+    if let Some(image) = running.filter(|it| is_default && *it != ETCD_IMAGE) {
         let patch = json!({"spec": {"storage": {"etcd": {"image": image}}}});
         entry.edit(object, format!("set spec.storage.etcd.image to {image}"), patch);
     }

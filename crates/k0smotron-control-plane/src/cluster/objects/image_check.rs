@@ -29,6 +29,7 @@ pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<
         "restartPolicy": "Never",
         "automountServiceAccountToken": false,
         "enableServiceLinks": false,
+        "serviceAccountName": template["spec"]["serviceAccountName"],
         "securityContext": template["spec"]["securityContext"],
         "containers": [{
             "name": main["name"],
@@ -42,11 +43,10 @@ pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<
     }});
     let mut pod = auxiliary_pod::template(&model, "", own);
     let name = format!("{}-{}", wanted.names.image_check(), k0s::digest(&pod["spec"]));
-    let serving = auxiliary_pod::template(&json!({"spec": {"template": live.template()}}), "", json!({}));
-    for field in ["nodeSelector", "affinity", "tolerations"] {
-        pod["spec"][field] = serving["spec"][field].clone();
-    }
-    let anywhere = auxiliary_pod::variants(pod.clone(), &model, LIMITS);
+    let anywhere = auxiliary_pod::variants(&pod, &model, LIMITS);
+    // The kubelet would reject a pod that no longer selects its node.
+    (pod["spec"]["nodeSelector"], pod["spec"]["affinity"]) = (Value::Null, Value::Null);
+    pod["spec"]["tolerations"] = live.template()["spec"]["tolerations"].take();
     pod["spec"]["nodeName"] = json!(node);
     let object = |mut pod: Value| {
         let mut map = |field: &str| serde_json::from_value(pod["metadata"][field].take()).unwrap_or_default();
@@ -57,6 +57,6 @@ pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<
         labels.remove("cluster.x-k8s.io/control-plane");
         wanted.origin.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
     };
-    // A policy may forbid to name a node.
-    auxiliary_pod::variants(pod, &model, LIMITS).into_iter().chain(anywhere).map(object).collect()
+    // A policy may demand a node selector, or forbid naming a node.
+    auxiliary_pod::variants(&pod, &model, LIMITS).into_iter().chain(anywhere).map(object).collect()
 }

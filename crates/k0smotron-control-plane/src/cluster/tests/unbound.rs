@@ -85,7 +85,8 @@ fn h176_whatever_may_have_data_stays() {
 fn h175_a_class_that_admission_has_rewritten_is_no_change_of_the_spec() {
     let mut seen = stuck(TYPO, CLAIM, TYPO);
     let set = &mut seen.etcd.as_mut().unwrap().fact;
-    set.claims = set.claims.replace("standrad", "company");
+    set.claims = set.claims.replace("standrad", "company").replace("1Gi", "10Gi");
     assert!(deleted(&seen).is_empty());
     assert_eq!(condition(&plan(&seen), "Reconciled").reason, "Reconciled");
+    assert_ne!(condition(&plan(&seen), "ControlPlaneUpToDate").reason, "VolumesGrowing");
 }

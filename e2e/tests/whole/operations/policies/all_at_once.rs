@@ -120,7 +120,7 @@ async fn quietly(run: &TestRun, name: &str, operation: impl Future<Output = Resu
     tokio::select! { result = operation => result, result = watch => result }
 }
 
-async fn upgrade(run: &TestRun, name: &str, members: usize, version: &str) -> Result<()> {
+async fn upgrade(run: &TestRun, name: &'static str, members: usize, version: &str) -> Result<()> {
     let witness = Witness::of(run, name)?;
     answer("Helm has installed the chart", async || witness.ask(&["get", "pvc", "books"]).await).await?;
     let belongings = Belongings::after_moving_in(&workload_client(run, name).await?).await?;
@@ -131,7 +131,7 @@ async fn upgrade(run: &TestRun, name: &str, members: usize, version: &str) -> Re
     Ok(())
 }
 
-async fn restore(run: &TestRun, name: &str, members: usize, census: &Census<'_>) -> Result<()> {
+async fn restore(run: &TestRun, name: &'static str, members: usize, census: &Census<'_>) -> Result<()> {
     let user = PlugIn::of_administrator(run);
     let snapshot = shown(run, &user, &["backup", name]).await?;
     // The census finds it unless the restore has replaced the data.

@@ -44,8 +44,10 @@ pub fn initial(seen: &Observed) -> Option<String> {
     }
     let of_template =
         |set: &Seen<SetFact>| bytes(set.fact.claim_templates().first()?.pointer(SIZE)?.as_str()?);
-    let existing =
-        set(seen).filter(|_| !is_blank(seen)).map_or_else(|| reached(seen), of_template).filter(|size| Some(*size) > given(seen));
+    let existing = set(seen)
+        .filter(|_| !is_blank(seen))
+        .map_or_else(|| reached(seen), of_template)
+        .filter(|size| Some(*size) > given(seen));
     existing
         .map(text)
         .or_else(|| (seen.choice.cannot_expand && lacks_size(seen)).then(|| FIXED_VOLUME_SIZE.to_owned()))

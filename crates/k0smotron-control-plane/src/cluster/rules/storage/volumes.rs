@@ -35,7 +35,7 @@ pub struct Size<'a> {
     pub set: &'a Seen<SetFact>,
     /// The name of its claim template.
     pub template: String,
-    /// The size in that template.
+    /// The size that was asked for in that template.
     live: String,
     /// The size in the spec, or the larger one to which the volumes grow by themselves.
     pub wanted: String,
@@ -106,7 +106,7 @@ pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
     let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
         let (set, grown) = (set.as_ref()?, grown(seen, field == ETCD_SIZE_FIELD));
         let size = grown.as_deref().or(size)?;
-        let mut templates = set.fact.claim_templates().into_iter();
+        let mut templates = asked_templates(set).into_iter();
         let live = templates.find(|template| is_of_nats(wanted, template) == (field == NATS_SIZE_FIELD))?;
         let text = |path| Some(live.pointer(path)?.as_str()?.to_owned());
         Some(Size {
@@ -146,10 +146,17 @@ pub fn live_or_new(
     live: Option<&Seen<SetFact>>,
     new: Vec<Value>,
 ) -> Vec<Value> {
-    let Some(live) = live else { return new };
+    live.map_or(new, |live| with_new_sizes(seen, wanted, live, live.fact.claim_templates()))
+}
+
+fn with_new_sizes(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    live: &Seen<SetFact>,
+    mut templates: Vec<Value>,
+) -> Vec<Value> {
     let of_successor =
         |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(seen);
-    let mut templates = live.fact.claim_templates();
     for size in sizes(seen, wanted).into_iter().filter(of_successor) {
         size.set_in(&mut templates);
     }
@@ -266,11 +273,13 @@ pub(crate) fn stateful_set(
     let (live, new) = (which.of(seen), new_templates(seen, wanted, which));
     let build = if part == Part::Etcd { etcd::stateful_set } else { control_plane::stateful_set };
     let asked = match live {
-        Some(live) => live.annotation(ASKED).map(str::to_owned),
-        None => (!new.is_empty()).then(|| Value::from(new.clone()).to_string()),
+        Some(live) => {
+            live.annotation(ASKED).map(|_| with_new_sizes(seen, wanted, live, asked_templates(live)))
+        }
+        None => (!new.is_empty()).then(|| new.clone()),
     };
     let mut set = build(wanted, replicas, &live_or_new(seen, wanted, live, new), template);
-    set.annotations_mut().extend(asked.map(|asked| (ASKED.to_owned(), asked)));
+    set.annotations_mut().extend(asked.map(|asked| (ASKED.to_owned(), Value::from(asked).to_string())));
     go_template::inherit(live, set)
 }
 
