@@ -153,7 +153,14 @@ pub async fn start_job<K>(reconcile: &Reconcile<K>, objects: Objects) -> anyhow:
 /// Creates only the Job, with the first of its pod templates that the namespace admits (H-174).
 pub async fn create_job<K>(reconcile: &Reconcile<K>, mut objects: Objects) -> anyhow::Result<bool> {
     let pods = reconcile::pods_of(("batch/v1", "Job"), &objects.job.name_any(), &objects.templates);
-    objects.choose(reconcile::first_admitted(reconcile.client(), &reconcile.key.namespace, &pods).await);
+    let first_admitted = |pods| reconcile::first_admitted(reconcile.client(), &reconcile.key.namespace, pods);
+    let mut choice = first_admitted(&pods).await;
+    // The first template has the limits of the database, so another one needs less room in such a quota.
+    if matches!(&choice, (0, Some(why)) if why.contains("requested: limits.")) {
+        let (index, refusal) = first_admitted(&pods[1..]).await;
+        choice = (index + 1, refusal);
+    }
+    objects.choose(choice);
     reconcile.create(&objects.job).await
 }
 

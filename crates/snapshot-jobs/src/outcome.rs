@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{ContainerState, Pod, PodStatus};
+use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, Pod, PodStatus};
 use snapshot_format::{Cause, Failure, Report, read_message};
 
 use crate::pod::TOOLS_CONTAINER;
@@ -153,6 +153,17 @@ fn failed_pull(status: &PodStatus) -> Option<(String, bool)> {
     })
 }
 
+/// An init container that admission has added, and its end. A native sidecar ends only after our container.
+fn failed_injection(status: &PodStatus) -> Option<(&str, &ContainerStateTerminated)> {
+    let has_begun = state(status, CONTAINER).is_some_and(|it| it.waiting.is_none());
+    let mut injected =
+        status.init_container_statuses.iter().flatten().filter(|it| it.name != TOOLS_CONTAINER);
+    let found = injected.find_map(|it| {
+        Some((&*it.name, it.state.as_ref()?.terminated.as_ref().filter(|end| end.exit_code != 0)?))
+    });
+    found.filter(|_| !has_begun && status.phase.as_deref() == Some("Failed"))
+}
+
 /// The container counts rather than the pod, which an injected sidecar may keep running.
 fn result(job: &str, status: &PodStatus) -> Option<Result<Report, Failure>> {
     let ended = |name| state(status, name)?.terminated.as_ref();
@@ -162,6 +173,11 @@ fn result(job: &str, status: &PodStatus) -> Option<Result<Report, Failure>> {
     let (cause, why) = if status.phase.as_deref() == Some("Failed") && status.reason.is_some() {
         let why = explanation(status.reason.as_ref(), status.message.as_ref());
         (if why.contains("ephemeral") { Cause::ScratchFull } else { Cause::Interrupted }, why)
+    } else if let Some((name, end)) = failed_injection(status) {
+        (
+            Cause::PodRefused,
+            format!("the injected container {name} has failed with exit code {}", end.exit_code),
+        )
     } else {
         let tools = ended(TOOLS_CONTAINER).filter(|it| it.exit_code != 0);
         let end = tools.or(ended(CONTAINER))?;
@@ -210,7 +226,7 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
         (None, None) if !job.had_pod => {
             let message = match &job.refusal {
                 Some(why) => format!("the pod of Job {name} is refused: {why}"),
-                None => format!("Job {name} has no pod, and its events tell why"),
+                None => format!("Job {name} has no pod"),
             };
             (job.created, TIME_TO_CREATE, Cause::PodRefused, message)
         }

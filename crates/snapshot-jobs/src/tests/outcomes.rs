@@ -59,9 +59,23 @@ fn only_a_report_is_a_success() {
             Cause::ScratchFull,
             "Evicted",
         ),
+        (
+            json!({"phase": "Failed", "initContainerStatuses": ended("mesh", 2, "")["initContainerStatuses"]}),
+            Cause::PodRefused,
+            "the injected container mesh",
+        ),
     ] {
         assert_failed(&after(1, &json!({}), Some(&status)), cause, words);
     }
+}
+
+#[test]
+fn h174_a_refusal_is_quoted_at_once_and_forgotten_when_a_pod_exists() {
+    let metadata = json!({"uid": "own", "annotations": {crate::REFUSAL: "exceeded quota"}});
+    let job = JobFacts::of(&from_value(json!({"metadata": metadata})).unwrap());
+    let quotes = |pods: &[PodFacts]| matches!(outcome(&job, pods, Timestamp::UNIX_EPOCH), Outcome::Running { message, .. } if message.contains("quota"));
+    assert!(quotes(&[]) && !quotes(&[pod("own", &json!({}))]));
+    assert_failed(&outcome(&job, [], Timestamp::MAX), Cause::PodRefused, "is refused: exceeded quota");
 }
 
 #[test]

@@ -46,7 +46,8 @@ impl Company<'_> {
             format!(
                 "JSONPatch{{op: 'add', path: '/spec/{list}/-', value: {type_}{{name: '{name}', image: '{BUSYBOX}', \
                  command: ['sh', '-ec', '{script}'], resources: {type_}.resources{{requests: {amounts}, limits: {amounts}}}, \
-                 securityContext: {type_}.securityContext{{capabilities: {type_}.securityContext.capabilities{{add: ['NET_ADMIN']}}}}}}}}"
+                 securityContext: {type_}.securityContext{{runAsUser: 0, runAsNonRoot: false, \
+                 capabilities: {type_}.securityContext.capabilities{{add: ['NET_ADMIN']}}}}}}}}"
             )
         };
         let init = container("initContainers", "mesh-init", &format!("ip route add {ROUTE}"));

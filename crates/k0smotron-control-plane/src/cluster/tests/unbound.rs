@@ -1,10 +1,11 @@
 //! PVCs that have never had a volume follow the spec, and no others are deleted for that (H-176).
 
 use super::settled::condition;
-use super::world::{applied, effects, exposed, named, reconciled, with_keys, with_spec};
+use super::world::{applied, effects, exposed, named, reconciled, wanted, with_keys, with_spec};
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::recovery::new_volume;
 
 const TYPO: &str = "storage: {etcd: {persistence: {storageClass: standrad}}}";
 const RIGHT: &str = "storage: {etcd: {persistence: {storageClass: standard}}}";
@@ -61,6 +62,16 @@ fn h176_a_pvc_that_is_left_goes_before_the_next_stateful_set_is_created() {
     seen.claims.clear();
     let set = applied(&seen, ("StatefulSet", "kmc-one-etcd"));
     assert_eq!(set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "standard");
+}
+
+#[test]
+fn h176_the_pvc_of_a_restore_stays_until_the_spec_changes() {
+    let mut seen = stuck(TYPO, CLAIM, TYPO);
+    seen.etcd = None;
+    seen.claims[0].annotations = new_volume::claim(&seen, &wanted(&seen), "r").metadata.annotations.unwrap();
+    assert!(deleted(&seen).is_empty());
+    seen.spec = with_spec(RIGHT).spec;
+    assert_eq!(deleted(&seen), [format!("PersistentVolumeClaim {CLAIM}")]);
 }
 
 #[test]

@@ -5,13 +5,14 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e::lived_in::Belongings;
 use e2e::{images, unpacked};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::Api;
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 use testbed::network_policies::Firewall;
 
 use crate::recovery::snapshots::shown;
 use crate::recovery::store::Store;
-use crate::recovery::witness::Witness;
 use crate::recovery::{PVC, ask};
 use crate::support::company::{Company, PROXY, TEAM};
 use crate::support::lived_in::{Census, furnish_pods};
@@ -120,9 +121,9 @@ async fn quietly(run: &TestRun, name: &str, operation: impl Future<Output = Resu
     tokio::select! { result = operation => result, result = watch => result }
 }
 
-async fn upgrade(run: &TestRun, name: &'static str, members: usize, version: &str) -> Result<()> {
-    let witness = Witness::of(run, name)?;
-    answer("Helm has installed the chart", async || witness.ask(&["get", "pvc", "books"]).await).await?;
+async fn upgrade(run: &TestRun, name: &str, members: usize, version: &str) -> Result<()> {
+    let claims = Api::<PersistentVolumeClaim>::namespaced(workload_client(run, name).await?, "default");
+    answer("Helm has installed the chart", async || Ok(claims.get("books").await?)).await?;
     let belongings = Belongings::after_moving_in(&workload_client(run, name).await?).await?;
     run.patch(CLUSTER, name, json!({"spec": {"version": version}})).await?;
     runs(run, name, members, version).await?;
@@ -131,11 +132,12 @@ async fn upgrade(run: &TestRun, name: &'static str, members: usize, version: &st
     Ok(())
 }
 
-async fn restore(run: &TestRun, name: &'static str, members: usize, census: &Census<'_>) -> Result<()> {
+async fn restore(run: &TestRun, name: &str, members: usize, census: &Census<'_>) -> Result<()> {
     let user = PlugIn::of_administrator(run);
     let snapshot = shown(run, &user, &["backup", name]).await?;
     // The census finds it unless the restore has replaced the data.
-    Witness::of(run, name)?.ask(&["create", "configmap", "after-the-snapshot"]).await?;
+    let later = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "later", "namespace": "default"}});
+    testbed::control_plane::apply(&workload_client(run, name).await?, &[later]).await?;
     shown(run, &user, &["restore", name, "--from", &snapshot, "--yes"]).await?;
     hosted_ready(run, name, 1, members).await?;
     census.is_the_same(&format!("the restore of {name}")).await

@@ -12,9 +12,9 @@ use crate::support::{POD, PlugIn, answer};
 pub async fn jobs_fit_limits_and_quote_a_refusal(subject: &Subject) -> Result<()> {
     let (run, company) = (&subject.run, Company(&subject.run));
     let store = Store::start(run).await?;
+    company.inject_proxy().await?;
     let floor = json!({"type": "Container", "min": {"cpu": "100m", "memory": "128Mi"}});
     company.object("LimitRange", "floor", json!({"limits": [floor]})).await?;
-    company.inject_proxy().await?;
     let own = json!({
         "resources": {"requests": {"cpu": "100m", "memory": "1Gi"}, "limits": {"cpu": "1", "memory": "2Gi"}},
         "podTemplate": {"metadata": {"labels": {INJECT: "false"}, "annotations": {"linkerd.io/inject": "disabled"}}},
@@ -35,7 +35,7 @@ pub async fn jobs_fit_limits_and_quote_a_refusal(subject: &Subject) -> Result<()
     quota("4Gi").await?;
     let refusal = async {
         let shown = run
-            .until_condition(SNAPSHOT, "without-room", "Ready", "Taking", &["exceeded quota: share"])
+            .until_condition(SNAPSHOT, "without-room", "Ready", "Taking", &["quota: share", "512Mi"])
             .await?;
         ensure!(
             PlugIn::of_administrator(run).output(&["describe", "c"]).await?.contains(&shown),
@@ -44,18 +44,17 @@ pub async fn jobs_fit_limits_and_quote_a_refusal(subject: &Subject) -> Result<()
         subject.log(&shown);
         let job = ask(run, &["get", "jobs", "-o=jsonpath={.items[0].spec.template}"]).await?;
         ensure!(job.contains("linkerd.io/inject") && !job.contains(PROXY), "{job}");
-        quota("7Gi").await
+        quota("5Gi").await
     };
     tokio::try_join!(subject.back_up("without-room"), refusal)?;
-    quota("5Gi").await?;
     subject.back_up("within-the-quota").await
 }
 
 pub async fn workers_and_persist_are_admitted(subject: &Subject) -> Result<()> {
     let (run, company, user) = (&subject.run, Company(&subject.run), PlugIn::of_administrator(&subject.run));
+    company.require_label(&["pods"]).await?;
     let range = json!({"type": "Container", "maxLimitRequestRatio": {"cpu": "20", "memory": "4"}});
     company.object("LimitRange", "ratio", json!({"limits": [range]})).await?;
-    company.require_label(&["pods"]).await?;
     let spec = json!({
         "resources": {"requests": {"cpu": "100m", "memory": "512Mi"}, "limits": {"cpu": "2", "memory": "2Gi"}},
         "podTemplate": {"metadata": {"labels": {TEAM: "shop"}}, "spec": {"tolerations": [{"key": "ours", "operator": "Exists"}]}},

@@ -50,6 +50,7 @@ pub fn claim(seen: &Observed, wanted: &Wanted<'_>, restore: &str) -> DynamicObje
         (map(&template["metadata"]["labels"]), map(&template["metadata"]["annotations"]));
     labels.extend(map(&set["selector"]["matchLabels"]));
     annotations.insert(CREATED_FOR.to_owned(), restore.to_owned());
+    annotations.insert(volumes::ASKED.to_owned(), set["volumeClaimTemplates"].to_string());
     let (name, body) = (claims::first_with_data(wanted), clean(json!({"spec": template["spec"]})));
     let mut claim =
         wanted.origin.object_with(("v1", "PersistentVolumeClaim"), &name, labels, annotations, body);

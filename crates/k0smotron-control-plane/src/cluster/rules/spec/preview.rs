@@ -59,9 +59,9 @@ pub fn pod_of(set: &DynamicObject) -> Option<DynamicObject> {
     pod.pointer_mut("/spec/volumes")?
         .as_array_mut()?
         .extend(claims.map(|claim| volume(&claim["metadata"]["name"])));
-    let metadata = pod.get_mut("metadata")?.as_object_mut()?;
-    metadata.insert("name".to_owned(), json!(format!("{}-0", set.metadata.name.as_ref()?)));
-    metadata.insert("namespace".to_owned(), json!(set.metadata.namespace));
+    let mut pod =
+        reconcile::pods_of(("apps/v1", "StatefulSet"), set.metadata.name.as_ref()?, &[pod]).pop()?;
+    pod["metadata"]["namespace"] = json!(set.metadata.namespace);
     (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
     serde_json::from_value(pod).ok()
 }

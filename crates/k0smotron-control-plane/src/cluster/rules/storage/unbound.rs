@@ -3,7 +3,7 @@
 //! Kubernetes lets neither a claim template nor an unbound PVC change. So both are deleted, and the next StatefulSet
 //! creates its own PVCs.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::claims::{claims_of, is_unused};
 use super::{retention, volumes};
@@ -12,7 +12,6 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::permits::Set;
-use crate::cluster::rules::recovery::new_volume::CREATED_FOR;
 
 /// What is deleted so that the next PVCs follow the spec.
 pub struct Outdated<'a> {
@@ -39,11 +38,12 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Out
     let is_empty = |claim: &Seen<ClaimFact>| is_unused(claim) && !claim.labels.contains_key(CLUSTER_UID);
     let new = volumes::new_templates(seen, wanted, which);
     let Some(set) = which.of(seen) else {
-        // A deleted cluster of this name, or an interrupted correction, may have left some.
+        // A deleted cluster of this name, or an interrupted correction, may have left some. A restore creates one itself.
         let mut left = claims(&new);
-        left.retain(|it| {
-            is_empty(it) && !it.deleting && !it.fact.is_prefilled && it.annotation(CREATED_FOR).is_none()
-        });
+        let is_of_restore = |claim: &Seen<ClaimFact>| {
+            claim.annotation(volumes::ASKED).and_then(|it| serde_json::from_str(it).ok()) == Some(json!(new))
+        };
+        left.retain(|it| is_empty(it) && !it.deleting && !it.fact.is_prefilled && !is_of_restore(it));
         return (!left.is_empty() && !seen.origin.reuses_volumes())
             .then_some(Outdated { set: None, claims: left });
     };

@@ -24,8 +24,8 @@ use crate::cluster::rules::permits::Set;
 
 /// Where a claim template has its size.
 pub(super) const SIZE: &str = "/spec/resources/requests/storage";
-/// Annotation of a StatefulSet: the claim templates with which it was created, before admission has changed them (H-175).
-const ASKED: &str = "k0smotron.io/claim-templates";
+/// Annotation of a StatefulSet, and of the PVC of a restore: its claim templates before admission has changed them (H-175).
+pub const ASKED: &str = "k0smotron.io/claim-templates";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
 const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 
