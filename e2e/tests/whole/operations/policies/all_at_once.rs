@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 use testbed::network_policies::Firewall;
 
-use crate::recovery::snapshots::shown;
+use crate::recovery::snapshots::{shown, survivor};
 use crate::recovery::store::Store;
 use crate::recovery::{PVC, ask};
 use crate::support::company::{Company, PROXY, TEAM};
@@ -167,7 +167,7 @@ async fn recover(run: &TestRun, census: &Census<'_>) -> Result<()> {
     ask(run, &["delete", "pods", "--grace-period=1", &lost[0], &lost[1]]).await?;
     let is_offered = |it: &Value| it["status"]["etcd"]["recovery"]["survivor"].is_string();
     run.until(CLUSTER, ETCD, "a recovery is offered", is_offered).await?;
-    shown(run, &PlugIn::of_administrator(run), &["recover", ETCD, "--yes"]).await?;
+    survivor::recover(run, &PlugIn::of_administrator(run), ETCD).await?;
     hosted_ready(run, ETCD, 1, 3).await?;
     census.is_the_same("the recovery of the quorum").await
 }

@@ -92,7 +92,7 @@ async fn two_volumes_are_destroyed(run: &TestRun, user: &PlugIn<'_>) -> Result<(
     let (_, question) = user.ends_with(1, &["recover", SHOP]).await?;
     let annotations = run.get(CLUSTER, SHOP).await?["metadata"]["annotations"].to_string();
     ensure!(question.contains("pass --yes") && !annotations.contains("recover"), "{question}\n{annotations}");
-    let printed = recover(run, user).await?;
+    let printed = recover(run, user, SHOP).await?;
     ensure_printed("docs/lost.md", "A hosted etcd has lost its quorum", &printed)
 }
 
@@ -112,7 +112,7 @@ async fn two_members_return_too_late(run: &TestRun, user: &PlugIn<'_>) -> Result
     let mut interrupted = user.command(&["recover", SHOP, "--yes", "--discard-unsaved"])?.spawn()?;
     run.until_condition(CLUSTER, SHOP, "EtcdHealthy", "Recovering", &[SURVIVOR]).await?;
     interrupted.kill().await?;
-    let (printed, ()) = tokio::try_join!(recover(run, user), former_members_stay_apart(run))?;
+    let (printed, ()) = tokio::try_join!(recover(run, user, SHOP), former_members_stay_apart(run))?;
     ensure!(printed.contains("has already begun"), "{printed}");
     Ok(())
 }
@@ -123,9 +123,9 @@ async fn until_offered(run: &TestRun) -> Result<()> {
 }
 
 /// Runs the command to its end, which may take longer than other waits, and returns what it has printed.
-async fn recover(run: &TestRun, user: &PlugIn<'_>) -> Result<String> {
+pub async fn recover(run: &TestRun, user: &PlugIn<'_>, cluster: &str) -> Result<String> {
     let began = std::time::Instant::now();
-    let ended = user.command(&["recover", SHOP, "--yes", "--timeout=15m"])?.output().await?;
+    let ended = user.command(&["recover", cluster, "--yes", "--timeout=15m"])?.output().await?;
     let printed = String::from_utf8(ended.stderr)?;
     run.log(&format!("recover took {:.0?}:\n{}", began.elapsed(), printed.trim_end()));
     ensure!(ended.status.success(), "recover has ended with {}", ended.status);
@@ -178,6 +178,6 @@ pub(super) async fn in_a_hosting_cluster(
     // The survivor restarts too, so that it answers only at the port for peers.
     there.ask(&[&["delete", "pods", "--grace-period=1", SURVIVOR], &OTHERS[..]].concat()).await?;
     until_offered(run).await?;
-    recover(run, &PlugIn::of_administrator(run)).await?;
+    recover(run, &PlugIn::of_administrator(run), SHOP).await?;
     tenant.finds_all_again("the recovery in a hosting cluster").await
 }
