@@ -19,6 +19,7 @@ mod context;
 mod controller;
 mod driver;
 mod effect;
+mod emptied;
 mod entry;
 mod errors;
 mod events;

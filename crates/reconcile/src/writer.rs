@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use crate::cache::AnyCache;
 use crate::context::Context;
 use crate::effect::{Guard, ObjectId};
+use crate::emptied;
 use crate::entry::Key;
 use crate::errors::code;
 use crate::expected::{Expected, What};
@@ -198,7 +199,7 @@ impl Writer {
         let annotated = self.with_stored_form(&resource, object, manager, &wanted).await;
         let object = annotated.as_ref().unwrap_or(object);
         let sent = match part {
-            Part::Main => api.patch(&key.name, &how, &Patch::Apply(object)).await,
+            Part::Main => emptied::apply(&api, &key.name, &how, object).await,
             Part::Status => api.patch_status(&key.name, &how, &Patch::Apply(object)).await,
         };
         let written = match sent {
