@@ -385,8 +385,8 @@ reasons! {
             meaning: "The cluster cannot go from the running version to the one in the spec, or its Nodes \
                       are too old or have not been checked yet.",
             next: "The controller leaves the pods as they are until the upgrade is possible.",
-            remedy: "Go up one minor version at a time, in spec.version for k0s and in spec.storage.etcd.image \
-                     for etcd. Upgrade Nodes that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
+            remedy: "If you have lowered the version, set it back. Go up one minor version at a time, in spec.version for k0s and in \
+                     spec.storage.etcd.image for etcd. Upgrade Nodes that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
         }
     }
 
@@ -715,7 +715,7 @@ reasons! {
                      cluster another name, or delete the PVCs once nobody needs their data.",
         }
         POD_REFUSED "PodRefused" {
-            meaning: "Pod Security, a quota or a policy refuses a pod of the control plane or of etcd.",
+            meaning: "Pod Security, a quota or a policy refuses a pod of the control plane or of etcd, or its PVC.",
             next: "The StatefulSet tries again, at growing intervals. A restart that is due waits.",
             remedy: "Allow the pods in the namespace's Pod Security level, quota or admission policy. They \
                      need the level baseline, unless spec.podSecurity is Restricted. If a quota requires \

@@ -87,8 +87,8 @@ reasons! {
         }
         NO_SNAPSHOT_YET "NoSnapshotYet" {
             meaning: "No Snapshot of this cluster has finished.",
-            next: "With a schedule, the first one is taken as soon as the cluster runs.",
-            remedy: "Without a schedule, run `kubectl k0smotron backup`.",
+            next: "The next one is taken by the schedule or on request.",
+            remedy: "",
         }
         SETTINGS_CHANGED "SettingsChanged" {
             meaning: "The store, its credentials or the key have changed since the latest Snapshot.",

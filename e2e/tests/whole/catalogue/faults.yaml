@@ -135,7 +135,7 @@
     heading: A quota without room
     cause: |
       kubectl create quota share --hard requests.memory=512Mi
-      create
+      create 'resources: {requests: {memory: 1Gi}}, storage: {etcd: {resources: {requests: {memory: 128Mi}}}}'
     names: "exceeded quota: share"
     advises: quota
     remedy: |

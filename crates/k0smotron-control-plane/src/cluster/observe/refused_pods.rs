@@ -18,7 +18,11 @@ impl Reader<'_> {
         let (mut state, to_try) = missing::track(seen, known)?;
         for pod in to_try {
             // This only explains, so a failure must not stop the reconcile.
-            if let Some(object) = pod.object(seen)
+            if let Some(claim) = pod.claim(seen)
+                && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&claim).await
+            {
+                state.refusals.extend(pod.explain_claim(seen, Some(&status.message)));
+            } else if let Some(object) = pod.object(seen)
                 && let Ok(refusal) = self.reconcile.refusal_of_creation(&object).await
             {
                 pod.note(seen, refusal.as_ref().map(|status| &*status.message), &mut state);

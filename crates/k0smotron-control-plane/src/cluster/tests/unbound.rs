@@ -5,6 +5,7 @@ use super::world::{applied, effects, exposed, named, reconciled, wanted, with_ke
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::pods::missing;
 use crate::cluster::rules::recovery::new_volume;
 
 const TYPO: &str = "storage: {etcd: {persistence: {storageClass: standrad}}}";
@@ -90,6 +91,28 @@ fn h176_whatever_may_have_data_stays() {
         seen.etcd = None;
         assert!(deleted(&seen).is_empty(), "{case}");
     }
+}
+
+#[test]
+fn h176_a_refused_pvc_is_quoted_and_gets_the_labels_that_cluster_and_pods_share() {
+    let labelled = "storage: {etcd: {podTemplate: {metadata: {labels: {team: a, pods: b, app.kubernetes.io/instance: c}}}}}";
+    let mut seen = stuck(labelled, CLAIM, labelled);
+    let labels = [("team", "a"), ("cluster-only", "b"), ("app.kubernetes.io/instance", "c")];
+    seen.origin.labels.extend(labels.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    assert!(deleted(&seen).is_empty(), "a PVC that was admitted needs no label");
+
+    seen.claims.clear();
+    seen.etcd_pods.clear();
+    seen.etcd.as_mut().unwrap().fact.current = true;
+    let why = missing::pods(&seen)[0].explain_claim(&seen, Some("label team is required")).unwrap();
+    assert!(why.starts_with(&format!("PVC {CLAIM} is refused: label team is required; ")), "{why}");
+    assert_eq!(deleted(&seen), ["StatefulSet kmc-one-etcd"]);
+    seen.etcd = None;
+    let set = applied(&seen, ("StatefulSet", "kmc-one-etcd"));
+    assert_eq!(
+        set["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"],
+        serde_json::json!({"team": "a"})
+    );
 }
 
 #[test]

@@ -60,7 +60,7 @@ async fn impose(run: &TestRun, store: &Store) -> Result<()> {
         .await?;
     company.inject_proxy().await?;
     company.pin_images(SQLITE).await?;
-    company.require_label(&["pods", "statefulsets", "jobs"]).await?;
+    company.require_label(&["pods", "statefulsets", "jobs", "persistentvolumeclaims"]).await?;
     company
         .object("NetworkPolicy", "deny", json!({"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}))
         .await?;

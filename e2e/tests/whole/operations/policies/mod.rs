@@ -20,10 +20,11 @@ pub async fn are_met(shared: &TestRun) -> Result<()> {
             "workers" => Box::pin(other_pods::workers_and_persist_are_admitted(subject)).await,
             "class" => Box::pin(volumes::a_class_and_a_size_are_corrected(subject)).await,
             "leftover" => Box::pin(volumes::a_namesake_and_a_restore_are_corrected(subject)).await,
+            "label" => Box::pin(volumes::a_missing_label_is_named_and_added(subject)).await,
             "rewritten" => Box::pin(volumes::a_rewritten_class_is_no_change(subject)).await,
             _ => bail!("there is no such step"),
         };
         Subject::within(shared, &format!("{NAME}-{step}"), TIMEOUT, story).await
     };
-    steps(shared, "all,limits,workers,class,leftover,rewritten", step).await
+    steps(shared, "all,limits,workers,class,leftover,label,rewritten", step).await
 }

@@ -8,9 +8,10 @@ use serde_json::{Value, json};
 use super::super::state::State;
 use super::super::subject::{Subject, etcd_claim, with_etcd};
 use crate::recovery::ask;
+use crate::recovery::snapshots::shown;
 use crate::recovery::store::Store;
-use crate::support::company::Company;
-use crate::support::{CLUSTER, WITHOUT_NODES, hosted};
+use crate::support::company::{Company, TEAM};
+use crate::support::{CLUSTER, PlugIn, WITHOUT_NODES, hosted};
 
 const TYPO: &str = "standrad";
 
@@ -87,6 +88,32 @@ pub async fn a_namesake_and_a_restore_are_corrected(subject: &Subject) -> Result
     create_stuck(subject, spec, &etcd_claim(0)).await?;
     subject.change(with_class(None)).await?;
     subject.settles().await.map(drop)
+}
+
+pub async fn a_missing_label_is_named_and_added(subject: &Subject) -> Result<()> {
+    let run = &subject.run;
+    let _refused = run.provokes("c", &["PodRefused"]);
+    let store = Store::start(run).await?;
+    store.apply_secrets(run).await?;
+    Company(run).require_label(&["pods", "persistentvolumeclaims"]).await?;
+    let labelled = json!({"metadata": {"labels": {TEAM: "shop"}}});
+    let spec = json!({
+        "version": run.version(), "controlPlaneFlags": [WITHOUT_NODES], "backup": store.with_defaults(),
+        "podTemplate": labelled, "storage": {"etcd": {"podTemplate": labelled}},
+    });
+    let mut cluster = hosted("c", &spec);
+    cluster["metadata"]["namespace"] = json!(run.namespace);
+    run.apply(&[cluster]).await?;
+    let quoted = [&format!("PVC {} is refused", etcd_claim(0)), "the label team is required"];
+    run.log(&run.until_condition(CLUSTER, "c", "Reconciled", "PodRefused", &quoted).await?);
+    run.patch(CLUSTER, "c", labelled).await?;
+    // The first Snapshot may be older than the CRDs of k0s.
+    run.until_true(CLUSTER, "c", "BackupReady").await?;
+    let first = ask(run, &["get", "snapshots.k0smotron.io", "-o=jsonpath={.items[0].metadata.name}"]).await?;
+    shown(run, &PlugIn::of_administrator(run), &["restore", "c", "--from", &first, "--yes"]).await?;
+    run.log(&PlugIn::of_administrator(run).output(&["describe", "c"]).await?);
+    subject.until("the restored cluster runs on a labelled PVC", State::is_settled).await?;
+    run.until_true(CLUSTER, "c", "Reconciled").await.map(drop)
 }
 
 pub async fn a_rewritten_class_is_no_change(subject: &Subject) -> Result<()> {

@@ -1,11 +1,14 @@
 //! Pods that a StatefulSet should have created (H-78), or must create after a restart (H-104).
 
 use jiff::SignedDuration;
-use kube::api::DynamicObject;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::ResourceExt as _;
+use kube::api::{DynamicObject, TypeMeta};
 use serde_json::json;
 
 use super::{rollback, switch};
 use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::restricted;
@@ -73,7 +76,7 @@ impl Missing<'_> {
     /// Cause and remedy of such a refusal.
     pub fn explain(&self, seen: &Observed, refusal: Option<&str>) -> Option<String> {
         let Some(why) = of_pod(refusal) else {
-            return self.without_claim(seen);
+            return self.explain_claim(seen, None);
         };
         let remedy = self.security_remedy(seen, why).or_else(|| self.remedy(seen, why));
         let remedy = remedy.unwrap_or_else(|| {
@@ -107,25 +110,52 @@ impl Missing<'_> {
 
     /// Where the spec has the fields for this pod.
     fn path(&self, seen: &Observed) -> &'static str {
-        if self.set.name == seen.names().etcd() { "spec.storage.etcd" } else { "spec" }
+        if self.is_of_etcd(seen) { "spec.storage.etcd" } else { "spec" }
+    }
+
+    fn is_of_etcd(&self, seen: &Observed) -> bool {
+        self.set.name == seen.names().etcd()
     }
 
     fn security_remedy(&self, seen: &Observed, why: &str) -> Option<String> {
         switch::remedy(seen, restricted::is_in(self.set), why).map(str::to_owned)
     }
 
-    /// A StatefulSet creates the PVCs first. The manager may not create any, not even in a dry run.
-    fn without_claim(&self, seen: &Observed) -> Option<String> {
-        let templates = self.set.fact.claim_templates();
-        let mut names = templates
-            .iter()
-            .filter_map(|it| Some(format!("{}-{}", it["metadata"]["name"].as_str()?, self.name)));
-        let claim =
-            names.find(|name| self.set.fact.current && seen.claims.iter().all(|it| it.name != *name))?;
-        Some(format!(
-            "pod {} lacks its PVC {claim}; check the storage quota of the namespace, and the events of StatefulSet {}",
-            self.name, self.set.name
-        ))
+    /// A PVC that the pod lacks, as its StatefulSet would create it before the pod.
+    pub fn claim(&self, seen: &Observed) -> Option<DynamicObject> {
+        let mut templates = self.set.fact.claim_templates().into_iter().filter(|_| self.set.fact.current);
+        templates.find_map(|template| {
+            let mut claim: DynamicObject = serde_json::from_value(template).ok()?;
+            let name = format!("{}-{}", claim.name_any(), self.name);
+            let selector =
+                if self.is_of_etcd(seen) { Origin::etcd_selector } else { Origin::control_plane_selector };
+            claim.labels_mut().extend(selector(&seen.origin));
+            claim.types = Some(TypeMeta::resource::<PersistentVolumeClaim>());
+            claim.metadata.namespace = Some(seen.origin.namespace.clone());
+            claim.metadata.name = Some(name.clone());
+            seen.claims.iter().all(|it| it.name != name).then_some(claim)
+        })
+    }
+
+    /// Cause and remedy of the lack of that PVC, with the API server's refusal of it.
+    pub fn explain_claim(&self, seen: &Observed, refusal: Option<&str>) -> Option<String> {
+        let claim = self.claim(seen)?.name_any();
+        let Some(why) = of_pod(refusal) else {
+            return Some(format!(
+                "pod {} lacks its PVC {claim}; if the events of its StatefulSet show a cause that is gone, run: kubectl -n {} \
+                 annotate --overwrite statefulset {} retry=$(date +%s)",
+                self.name, seen.origin.namespace, self.set.name
+            ));
+        };
+        let remedy = if why.contains("quota") || why.contains("usage per") {
+            "ask for less storage, or raise the limits of the namespace".to_owned()
+        } else {
+            format!(
+                "change the policy, or set a required label in both metadata and {}.podTemplate",
+                self.path(seen)
+            )
+        };
+        Some(format!("PVC {claim} is refused: {}; {remedy}", reconcile::redact(why, &[])))
     }
 }
 

@@ -48,7 +48,9 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Out
             .then_some(Outdated { set: None, claims: left });
     };
     let is_as_wanted = |old: &Value| {
-        new.iter().any(|it| it["metadata"]["name"] == old["metadata"]["name"] && it["spec"] == old["spec"])
+        // Labels matter only to the admission of a PVC.
+        let key = if claims(std::slice::from_ref(old)).is_empty() { "/metadata" } else { "/metadata/name" };
+        new.iter().any(|it| it.pointer(key) == old.pointer(key) && it["spec"] == old["spec"])
     };
     let (kept, changed): (Vec<_>, Vec<_>) = volumes::asked_templates(set).into_iter().partition(is_as_wanted);
     let can_go = |it: &&Seen<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);

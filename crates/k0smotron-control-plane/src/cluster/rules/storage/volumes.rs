@@ -4,15 +4,19 @@
 //! ones, and a condition reports what a spec asks for in vain. Once they have volumes (see [`super::unbound`]), only their
 //! size can change, see [`super::growth`].
 
+use std::collections::BTreeMap;
+
 use api::defaults::{Backend, VOLUME_SIZE};
 use cluster_api::ValidationError;
+use cluster_api::tracking::is_tracking;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::claims::claims_of;
 use super::{data_volume, database_in_pod, self_growth, unbound};
 use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::labels::OURS;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
 use crate::cluster::model::wanted::{DataVolume, Wanted};
@@ -291,7 +295,23 @@ pub fn new_templates(seen: &Observed, wanted: &Wanted<'_>, which: Set) -> Vec<Va
     {
         *request = size.into();
     }
+    let labels = claim_labels(wanted, which);
+    for template in new.iter_mut().filter(|_| !labels.is_empty()) {
+        template["metadata"]["labels"] = json!(labels);
+    }
     new
+}
+
+/// The labels that the user has put on both the Cluster and these pods, as a policy demands. A deployment tool might prune
+/// a PVC for one that only the Cluster has, and a backup might skip it for one that only the pods have.
+fn claim_labels(wanted: &Wanted<'_>, which: Set) -> BTreeMap<String, String> {
+    let of_etcd = wanted.spec.etcd().and_then(|etcd| etcd.pod_template.as_ref());
+    let pod = json!(if which == Set::Etcd { of_etcd } else { wanted.spec.pod_template.as_ref() });
+    let mut labels = wanted.origin.labels.clone();
+    labels.retain(|key, value| {
+        pod["metadata"]["labels"][key] == **value && !key.starts_with(OURS) && !is_tracking(key)
+    });
+    labels
 }
 
 /// Those with which this one was created.
