@@ -96,7 +96,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::StayDown if let Some(permit) = permit => data::stay_down(&mut plan, situation, permit),
         Step::StartEmpty if let Some(permit) = permit => data::start_empty(&mut plan, situation, permit),
         Step::CorrectVolumes if let Some(permit) = permit => {
-            data::correct_volumes(&mut plan, situation, permit)
+            data::correct_volumes(&mut plan, situation, permit);
         }
         Step::StayDown | Step::StartEmpty | Step::CorrectVolumes => {}
         Step::TakeBack => data::take_back(&mut plan, situation),
