@@ -104,7 +104,7 @@ fn section<'a>(path: &'a str, all: &[(String, Value)]) -> &'a str {
     if has_fields { top } else { spec.trim_end_matches('.') }
 }
 
-/// A page for each kind, and their index, which has an anchor for each condition.
+/// A page for each kind, and their index.
 fn reasons() -> Vec<(String, String)> {
     let mut pages = Vec::new();
     let mut index = format!(
@@ -118,12 +118,8 @@ fn reasons() -> Vec<(String, String)> {
         let events = ("events", "Conditions that change are also published as events.", kind.events);
         let conditions = kind.conditions.iter().map(|it| (it.name, it.tells, it.reasons));
         for (type_, tells, reasons) in conditions.chain([events]).filter(|(.., all)| !all.is_empty()) {
-            let (prefix, anchor) = (file.to_lowercase(), type_.to_lowercase());
-            writeln!(
-                index,
-                "- <a id=\"{prefix}-{anchor}\"></a>[{type_}](conditions/{file}.md#{anchor}): {tells}"
-            )
-            .unwrap();
+            let anchor = type_.to_lowercase();
+            writeln!(index, "- [{type_}](conditions/{file}.md#{anchor}): {tells}").unwrap();
             let head = "| reason | meaning | what happens next | what you can do |\n|---|---|---|---|";
             writeln!(text, "\n## {type_}\n\n{tells}\n\n{head}").unwrap();
             for it in reasons {

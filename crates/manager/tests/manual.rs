@@ -65,10 +65,7 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
                 _ if file.contains("://") => continue,
                 _ => Path::new(&page.path).with_file_name(file).display().to_string(),
             };
-            let has_anchor = |page: Page| {
-                page.headings.iter().any(|it| anchor(it) == heading)
-                    || page.text.contains(&format!("<a id=\"{heading}\">"))
-            };
+            let has_anchor = |page: Page| page.headings.iter().any(|it| anchor(it) == heading);
             let exists = manual::file(&target).canonicalize().is_ok_and(|path| path.starts_with(&top))
                 && (heading.is_empty() || has_anchor(Page::read(&target)?));
             broken.extend((!exists).then(|| format!("{}: {link}", page.path)));
