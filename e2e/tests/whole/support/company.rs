@@ -14,7 +14,7 @@ pub const PROXY: &str = "mesh-proxy";
 /// The label with which a pod stays out of the mesh.
 pub const INJECT: &str = "sidecar.istio.io/inject";
 /// With this route every address is a local one, so connections are refused, as by a proxy that does not listen yet.
-const ROUTE: &str = "local 0.0.0.0/1 dev lo table 100";
+const ROUTE: &str = "local 0.0.0.0/1 dev lo table local";
 
 pub struct Company<'a>(pub &'a TestRun);
 
@@ -50,6 +50,7 @@ impl Company<'_> {
                  capabilities: {type_}.securityContext.capabilities{{add: ['NET_ADMIN']}}}}}}}}"
             )
         };
+        // Any rule makes the kernel look at that table by itself, before the more specific routes of the main one.
         let init =
             container("initContainers", "mesh-init", &format!("ip rule add table 100; ip route add {ROUTE}"));
         let serve = format!("trap exit TERM; sleep 8; ip route del {ROUTE}; sleep 99999 & wait");

@@ -55,8 +55,9 @@ async fn impose(run: &TestRun, store: &Store) -> Result<()> {
         "default": {"cpu": "2", "memory": "1Gi"}, "defaultRequest": {"cpu": "100m", "memory": "256Mi"},
     });
     company.object("LimitRange", "sizes", json!({"limits": [range]})).await?;
+    // With room for the extra pod of one cluster's upgrade while the other cluster's pod restarts.
     company
-        .object("ResourceQuota", "share", json!({"hard": {"limits.cpu": "12", "limits.memory": "9Gi"}}))
+        .object("ResourceQuota", "share", json!({"hard": {"limits.cpu": "13", "limits.memory": "10Gi"}}))
         .await?;
     company.inject_proxy().await?;
     company.pin_images(SQLITE).await?;

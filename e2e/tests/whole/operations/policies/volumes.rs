@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
 
 use super::super::state::State;
@@ -11,8 +13,9 @@ use crate::recovery::ask;
 use crate::recovery::snapshots::shown;
 use crate::recovery::store::Store;
 use crate::support::company::{Company, TEAM};
-use crate::support::{CLUSTER, PlugIn, WITHOUT_NODES, hosted};
+use crate::support::{CLUSTER, PlugIn, WITHOUT_NODES, hosted, workload_client};
 
+const CONFIGS: &str = "clusterconfigs.k0s.k0sproject.io";
 const TYPO: &str = "standrad";
 
 fn with_class(class: Option<&str>) -> Value {
@@ -98,8 +101,8 @@ pub async fn a_missing_label_is_named_and_added(subject: &Subject) -> Result<()>
     Company(run).require_label(&["pods", "persistentvolumeclaims"]).await?;
     let labelled = json!({"metadata": {"labels": {TEAM: "shop"}}});
     let spec = json!({
-        "version": run.version(), "controlPlaneFlags": [WITHOUT_NODES], "backup": store.with_defaults(),
-        "podTemplate": labelled, "storage": {"etcd": {"podTemplate": labelled}},
+        "version": run.version(), "controlPlaneFlags": [WITHOUT_NODES], "backup": store.backup(),
+        "podTemplate": labelled, "storage": {"etcd": {"replicas": 1, "podTemplate": labelled}},
     });
     let mut cluster = hosted("c", &spec);
     cluster["metadata"]["namespace"] = json!(run.namespace);
@@ -107,13 +110,17 @@ pub async fn a_missing_label_is_named_and_added(subject: &Subject) -> Result<()>
     let quoted = [&format!("PVC {} is refused", etcd_claim(0)), "the label team is required"];
     run.log(&run.until_condition(CLUSTER, "c", "Reconciled", "PodRefused", &quoted).await?);
     run.patch(CLUSTER, "c", labelled).await?;
-    // The first Snapshot may be older than the CRDs of k0s.
-    run.until_true(CLUSTER, "c", "BackupReady").await?;
-    let first = ask(run, &["get", "snapshots.k0smotron.io", "-o=jsonpath={.items[0].metadata.name}"]).await?;
-    shown(run, &PlugIn::of_administrator(run), &["restore", "c", "--from", &first, "--yes"]).await?;
-    run.log(&PlugIn::of_administrator(run).output(&["describe", "c"]).await?);
-    subject.until("the restored cluster runs on a labelled PVC", State::is_settled).await?;
-    run.until_true(CLUSTER, "c", "Reconciled").await.map(drop)
+    subject.until("the cluster runs on a labelled PVC", State::is_settled).await?;
+
+    // A cluster's first Snapshot can be older than this CRD.
+    let crds = Api::<CustomResourceDefinition>::all(workload_client(run, "c").await?);
+    crds.delete(CONFIGS, &DeleteParams::default()).await?;
+    let is_gone = async || crds.get_opt(CONFIGS).await?.is_none().then_some(()).context("it exists");
+    subject.retry("the CRD is gone", is_gone).await?;
+    let user = PlugIn::of_administrator(run);
+    let snapshot = shown(run, &user, &["backup", "c"]).await?;
+    shown(run, &user, &["restore", "c", "--from", &snapshot, "--yes"]).await?;
+    subject.until("the restored cluster has its configuration", State::is_settled).await.map(drop)
 }
 
 pub async fn a_rewritten_class_is_no_change(subject: &Subject) -> Result<()> {
