@@ -190,7 +190,7 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         let is_too_late = deleted.contains(&entry.namespace) && ["create", "patch"].contains(&&*entry.verb);
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
         let is_restricted = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
-            || [crate::catalogue::NAME, crate::restricted::PREFIX]
+            || [crate::catalogue::NAME, crate::restricted::PREFIX, crate::operations::policies::NAME]
                 .iter()
                 .any(|it| entry.namespace.starts_with(it));
         let is_expansion = entry.resource == "persistentvolumeclaims" && entry.uri.contains("dryRun=All");
