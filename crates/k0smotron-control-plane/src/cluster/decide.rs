@@ -1,4 +1,4 @@
-//! What to do next: the rules, in their order.
+//! What to do next: the rules, in their order. They share one file, because that order is the decision.
 //!
 //! A hosted control plane is mostly a set of objects that each reconcile declares ([`super::plan`]). An apply that
 //! would change nothing is not sent. What cannot be declared is decided here, one step at a time:

@@ -1,4 +1,5 @@
-//! What follows from the decided step: effects, status, events, and when to look again.
+//! What follows from the decided step: effects, status, events, and when to look again. The matches over all steps stay
+//! in this file, so that a new step is added in one place.
 
 pub(super) mod action;
 mod before;

@@ -12,7 +12,7 @@ use crate::cluster::rules::pods::images;
 
 const NOW: &str = "version: v1.36.3+k0s.2";
 
-/// A serving cluster whose pods have this image. `has_record`: its templates are not those of an earlier release.
+/// A serving cluster whose pods have this image. `has_record`: its stored templates have the annotation [`IMAGE`].
 fn rewritten(image: &str, has_record: bool, in_templates_too: bool) -> Observed {
     let mut seen = settled(NOW);
     for (set, pods) in [(&mut seen.control_plane, &mut seen.pods), (&mut seen.etcd, &mut seen.etcd_pods)] {
