@@ -84,6 +84,7 @@ pub const CONTROL_PLANE: Summary = {
             reconciled::MIXED_MANAGEMENT,
             reconciled::QUORUM_LOST,
             reconciled::ALL_CONTROLLERS_LOST,
+            reconciled::LEGACY_JINJA,
             reconciled::ROLLOUT_LOOP,
             reconciled::ROLLOUT_HALTED,
             reconciled::CANNOT_BE_REMEDIATED,
@@ -137,7 +138,7 @@ pub const CONFIG: Summary = {
     use reasons::worker_config::data_secret_available as data;
     Summary {
         done: &[READY, data::TYPE],
-        failures: &[data::DATA_SECRET_GENERATION_FAILED, data::CONTENT_TOO_LARGE],
+        failures: &[data::DATA_SECRET_GENERATION_FAILED, data::CONTENT_TOO_LARGE, data::LEGACY_JINJA],
         ..Summary::NONE
     }
 };

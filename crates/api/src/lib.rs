@@ -26,6 +26,7 @@ mod image;
 pub mod join_token_request;
 pub mod kinds;
 pub mod kstatus;
+pub mod legacy_jinja;
 pub mod pooled_remote_machine;
 pub mod quantity;
 pub mod quorum;

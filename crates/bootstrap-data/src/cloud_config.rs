@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_saphyr::LitString;
 
 use crate::user_text::{self, List, Merged, UserText};
-use crate::{Command, File, Jinja, NodeSetup, Problem, Rendering, jinja, posix};
+use crate::{Command, File, NodeSetup, Problem, Rendering, jinja, posix};
 
 /// With the first line cloud-init treats the text as a template. It is always there, because files and commands of
 /// users may contain instance data.
@@ -70,30 +70,17 @@ pub enum RenderError {
 
 /// Writes a setup as cloud-config.
 pub fn cloud_config(setup: &NodeSetup) -> Result<SecretBytes, RenderError> {
-    Jinja::Current.cloud_config(setup)
-}
-
-impl Jinja {
-    /// [`cloud_config`] by these rules.
-    pub fn cloud_config(self, setup: &NodeSetup) -> Result<SecretBytes, RenderError> {
-        let legacy = setup.custom.as_ref().filter(|_| self == Self::Legacy);
-        if let Some(users) = legacy.and_then(|custom| Merged::of_legacy_template(custom.text.expose_str()?)) {
-            return document(setup, &users, self);
-        }
-        match setup.custom.as_ref().map(|custom| user_text::read(&custom.text)).transpose()? {
-            None => document(setup, &Merged::default(), self),
-            Some(UserText::Merged(users)) => document(setup, &users, self),
-            Some(UserText::Other(kind, users)) => Ok(user_text::multipart(
-                document(setup, &Merged::default(), self)?.expose(),
-                users.expose(),
-                kind,
-            )),
+    match setup.custom.as_ref().map(|custom| user_text::read(&custom.text)).transpose()? {
+        None => document(setup, &Merged::default()),
+        Some(UserText::Merged(users)) => document(setup, &users),
+        Some(UserText::Other(kind, users)) => {
+            Ok(user_text::multipart(document(setup, &Merged::default())?.expose(), users.expose(), kind))
         }
     }
 }
 
 /// Our files and commands, followed by the user's (C-13).
-fn document(setup: &NodeSetup, users: &Merged, rules: Jinja) -> Result<SecretBytes, RenderError> {
+fn document(setup: &NodeSetup, users: &Merged) -> Result<SecretBytes, RenderError> {
     // `install` is only needed to remove k0s from a host, which cloud-init never does.
     let NodeSetup { files, commands, custom: _, install: _ } = setup;
     let files = [files.as_slice(), &users.files()].concat();
@@ -101,11 +88,9 @@ fn document(setup: &NodeSetup, users: &Merged, rules: Jinja) -> Result<SecretByt
     let yaml = users.config.with_ours(|list, column| {
         let items: Result<String, _> = match list {
             List::Files => {
-                files.iter().enumerate().map(|(index, it)| write_file(index, it, column, rules)).collect()
+                files.iter().enumerate().map(|(index, it)| write_file(index, it, column)).collect()
             }
-            List::Commands => {
-                commands.iter().enumerate().map(|(index, it)| run(index, it, column, rules)).collect()
-            }
+            List::Commands => commands.iter().enumerate().map(|(index, it)| run(index, it, column)).collect(),
         };
         items.map(|items| indented(&items, column))
     })?;
@@ -137,16 +122,7 @@ fn template(text: &str, column: usize, wanted: usize) -> Option<String> {
     text.chars().all(printable).then_some(block)
 }
 
-/// The content of a file by the former rules. Go's YAML takes a tab at the start of a block for indentation, unless the
-/// block states that. Its lines keep their columns, on which such a template relies.
-fn legacy_block(text: String) -> Result<String, RenderError> {
-    let begins_with_tab = text.trim_start_matches([' ', '\n']).starts_with('\t');
-    let block = field("content", LitString(text))?;
-    let is_stated = block.lines().next().is_some_and(|header| header.contains('2'));
-    Ok(if begins_with_tab && !is_stated { block.replacen('|', "|2", 1) } else { block })
-}
-
-fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<String, RenderError> {
+fn write_file(index: usize, file: &File, column: usize) -> Result<String, RenderError> {
     let File { path, content, permissions, owner, append, rendering } = file;
     let bad_path = || RenderError::Path { index, path: path.clone() };
     let no_text = || RenderError::NoText { index, path: path.clone() };
@@ -165,14 +141,7 @@ fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<
     entry += &match content.expose_str() {
         Some(text) if is_plain(text) && suits_block(text) => field("content", LitString(text.to_owned()))?,
         Some(text) if is_plain(text) => field("content", text)?,
-        Some(text) if rules == Jinja::Legacy && rules.renders(*rendering, text) => {
-            match jinja::protected(text) {
-                text if !text.chars().all(printable) => return Err(no_text()),
-                text if text.contains('\n') => legacy_block(text)?,
-                text => field("content", text)?,
-            }
-        }
-        Some(text) if rules.renders(*rendering, text) => {
+        Some(text) if rendering.renders(text) => {
             "content: ".to_owned() + &template(text, column + 2, FILE_COLUMN).ok_or_else(no_text)?
         }
         None if *rendering == Rendering::Jinja => return Err(no_text()),
@@ -184,16 +153,13 @@ fn write_file(index: usize, file: &File, column: usize, rules: Jinja) -> Result<
     Ok(format!("- {}", indented(&entry, 2).trim_start()))
 }
 
-fn run(index: usize, command: &Command, column: usize, rules: Jinja) -> Result<String, RenderError> {
+fn run(index: usize, command: &Command, column: usize) -> Result<String, RenderError> {
     let text = posix::text(command);
     if text.contains('\0') {
         return Err(RenderError::Nul { index });
     }
-    let is_template = rules.is_template(&text);
-    if is_template
-        && rules == Jinja::Current
-        && let Some(block) = template(&text, column, COMMAND_COLUMN)
-    {
+    let is_template = jinja::is_template(&text);
+    if is_template && let Some(block) = template(&text, column, COMMAND_COLUMN) {
         return Ok(format!("- {block}"));
     }
     if !jinja::has_delimiters(&text) || is_template {

@@ -5,8 +5,6 @@ mod pieces;
 pub(crate) use pieces::{Piece, pieces};
 use pieces::{inside, with_literals};
 
-use crate::Rendering;
-
 /// The usual names of cloud-init's instance data.
 const INSTANCE_DATA: [&str; 10] = [
     "ds",
@@ -45,35 +43,14 @@ const NOTHING: &str = "{{\"\"}}";
 const RAW: &str = "{% raw %}";
 const END_RAW: &str = "{% endraw %}";
 
-/// Which texts are templates, and how they become a part of the cloud-config.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Jinja {
-    /// Those of [`is_template`]. Each means what it would mean alone.
-    #[default]
-    Current,
-    /// Those of [`uses_instance_data`], and all cloud-config of the user. They are pasted into the YAML, so they must
-    /// indent values with several lines themselves.
-    Legacy,
-}
-
-impl Jinja {
-    /// Whether cloud-init renders this command, argument or path.
-    pub fn is_template(self, text: &str) -> bool {
-        match self {
-            Self::Current => is_template(text),
-            Self::Legacy => uses_instance_data(text),
-        }
-    }
-
-    /// The same for the content of a file.
-    pub fn renders(self, rendering: Rendering, text: &str) -> bool {
-        rendering == Rendering::Jinja || (rendering == Rendering::Auto && self.is_template(text))
-    }
-}
-
 /// Whether the template engine would change the text at all.
 pub(crate) fn has_delimiters(text: &str) -> bool {
     ["{{", "{%", "{#"].iter().any(|delimiter| text.contains(delimiter))
+}
+
+/// Whether the content of a Secret or ConfigMap is text with a Jinja delimiter.
+pub fn has_jinja_tags(content: &[u8]) -> bool {
+    pki::secret_document(content).is_some_and(|text| has_delimiters(&text))
 }
 
 /// Whether an expression in the text uses instance data of cloud-init.

@@ -23,7 +23,7 @@ pub use butane::{Problem, clean_path, translate as translate_butane};
 pub use cloud_config::{RenderError, cloud_config};
 pub use download::{Downloader, download_commands, download_once};
 pub use ignition::{BOOTSTRAP_UNIT, IgnitionOptions, ignition};
-pub use jinja::{Jinja, is_template, tags_in_json, template_problem, uses_instance_data};
+pub use jinja::{has_jinja_tags, is_template, tags_in_json, template_problem, uses_instance_data};
 pub use json::{from_json, to_json};
 pub use parse::{ParseError, parse};
 pub use posix::{quote_expanding, quote_posix, quote_systemd, shell};

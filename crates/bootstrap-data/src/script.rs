@@ -6,7 +6,7 @@ mod stages;
 use pki::SecretBytes;
 use sha2::{Digest as _, Sha256};
 
-use crate::{Command, File, Jinja, NodeSetup, Permissions, RenderError, jinja, posix, quote_posix};
+use crate::{Command, File, NodeSetup, Permissions, RenderError, jinja, posix, quote_posix};
 pub(crate) use stages::staged;
 
 /// The last command of every setup. It creates the file that tells Cluster API of the success. The KubeVirt
@@ -107,30 +107,18 @@ impl ScriptOptions<'_> {
 
 /// A setup with these files and the script. Its only command runs the script.
 pub fn with_bootstrap_script(
-    files: Vec<File>,
+    mut files: Vec<File>,
     steps: &[Step],
     options: ScriptOptions<'_>,
 ) -> Result<NodeSetup, RenderError> {
-    Jinja::Current.with_bootstrap_script(files, steps, options)
-}
-
-impl Jinja {
-    /// [`with_bootstrap_script`] by these rules.
-    pub fn with_bootstrap_script(
-        self,
-        mut files: Vec<File>,
-        steps: &[Step],
-        options: ScriptOptions<'_>,
-    ) -> Result<NodeSetup, RenderError> {
-        let path = options.path();
-        let text = script(steps, options.fail_on_command_error, &id(&files, steps), self)?;
-        files.push(File::new(path.clone(), Permissions::PRIVATE_PROGRAM, text));
-        let install = steps.iter().find_map(|step| match (step.phase, &step.command) {
-            (Phase::Install, Command::Run(argv)) => Some(argv.words.clone()),
-            _ => None,
-        });
-        Ok(NodeSetup { files, commands: vec![Command::run(["/bin/sh", &path])], custom: None, install })
-    }
+    let path = options.path();
+    let text = script(steps, options.fail_on_command_error, &id(&files, steps))?;
+    files.push(File::new(path.clone(), Permissions::PRIVATE_PROGRAM, text));
+    let install = steps.iter().find_map(|step| match (step.phase, &step.command) {
+        (Phase::Install, Command::Run(argv)) => Some(argv.words.clone()),
+        _ => None,
+    });
+    Ok(NodeSetup { files, commands: vec![Command::run(["/bin/sh", &path])], custom: None, install })
 }
 
 /// Identifies a bootstrap. The script stores this on the host when it has succeeded, so it is not repeated there, but a
@@ -148,13 +136,8 @@ fn id(files: &[File], steps: &[Step]) -> String {
 
 /// Our commands run in the shell of the script. Each command of the user is the input of a shell of its own, as a
 /// here-document, so it needs no quoting.
-fn script(
-    steps: &[Step],
-    fail_on_command_error: bool,
-    id: &str,
-    rules: Jinja,
-) -> Result<SecretBytes, RenderError> {
-    Ok((head(steps, fail_on_command_error, id) + &texts(steps, rules)?.concat() + END).into())
+fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<SecretBytes, RenderError> {
+    Ok((head(steps, fail_on_command_error, id) + &texts(steps)?.concat() + END).into())
 }
 
 /// All that comes before the first step.
@@ -167,17 +150,17 @@ fn head(steps: &[Step], fail_on_command_error: bool, id: &str) -> String {
 }
 
 /// The lines of each step.
-fn texts(steps: &[Step], rules: Jinja) -> Result<Vec<String>, RenderError> {
+fn texts(steps: &[Step]) -> Result<Vec<String>, RenderError> {
     let mut texts = Vec::new();
-    let templated = steps.iter().any(|step| rules.is_template(&posix::text(&step.command)));
+    let templated = steps.iter().any(|step| jinja::is_template(&posix::text(&step.command)));
     for (index, Step { phase, command }) in steps.iter().enumerate() {
         let mut command = posix::unpiped(command);
         if command.contains('\0') {
             return Err(RenderError::Nul { index });
         }
-        if templated && jinja::has_delimiters(&command) && !rules.is_template(&command) {
+        if templated && jinja::has_delimiters(&command) && !jinja::is_template(&command) {
             command = jinja::raw_lines(&command).ok_or(RenderError::Template { index })?;
-        } else if rules.is_template(&command) {
+        } else if jinja::is_template(&command) {
             command = jinja::own_lines(&command);
         }
         let phase_name = phase.name();

@@ -116,7 +116,7 @@ pub enum Rendering {
 impl Rendering {
     /// Whether cloud-init renders this text.
     pub fn renders(self, text: &str) -> bool {
-        crate::Jinja::Current.renders(self, text)
+        self == Self::Jinja || (self == Self::Auto && crate::is_template(text))
     }
 }
 

@@ -42,7 +42,7 @@ sections:
   - name: k0smotron.io/legacy-jinja
     place: Annotation on a Cluster API Cluster
     value: "`true`"
-    effect: New hosts get the [Jinja rules of early 3.0 builds](../bootstrap-data.md#legacy-rules).
+    effect: New hosts whose bootstrap data has a Jinja tag wait until you [adapt it and remove this annotation](../bootstrap-data.md#jinja).
   - name: k0smotron.io/shell-arguments
     place: Annotation on a Cluster API Cluster; a take-over from Go sets it
     value: "`true` or `false`"

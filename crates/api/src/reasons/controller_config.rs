@@ -50,6 +50,7 @@ pub(super) const KIND: KindReasons = KindReasons {
                 common::WAITING_FOR_ENDPOINT,
                 common::WAITING_FOR_CONTENT,
                 common::CONTENT_TOO_LARGE,
+                common::LEGACY_JINJA,
                 common::WORKLOAD_CLUSTER_UNREACHABLE,
                 data_secret_available::MACHINE_DELETING,
                 data_secret_available::WAITING_FOR_KEYS,

@@ -65,6 +65,13 @@ reasons! {
             remedy: "Create the missing object in the control plane's namespace, or correct the reference to \
                      it in the spec.",
         }
+        LEGACY_JINJA "LegacyJinja" {
+            meaning: "The bootstrap data of a new controller would have a Jinja tag, and the Cluster has the annotation \
+                      k0smotron.io/legacy-jinja, whose rules no longer exist.",
+            next: "The manager neither adds nor replaces a Machine.",
+            remedy: "In the configs, their templates and the control plane, remove `| indent(6)`, and set rendering to \
+                     Literal for files in which a tag such as `{{ machine }}` is text. Then remove the annotation.",
+        }
         CHANGE_REFUSED "ChangeRefused" {
             meaning: "The spec asks for a change that the running cluster cannot make.",
             next: "The manager does not roll the change out.",

@@ -78,6 +78,12 @@ reasons! {
             next: "The controller looks again every 15 seconds.",
             remedy: "Put large files into the host's image, or download them in preK0sCommands.",
         }
+        LEGACY_JINJA "LegacyJinja" {
+            meaning: "The Cluster has the annotation k0smotron.io/legacy-jinja, whose rules for Jinja no longer exist.",
+            next: "No bootstrap data that has a Jinja tag is generated, so new hosts with such data wait.",
+            remedy: "In the configs, their templates and the control plane, remove `| indent(6)`, and set rendering to \
+                     Literal for files in which a tag such as `{{ machine }}` is text. Then remove the annotation.",
+        }
         WORKLOAD_CLUSTER_UNREACHABLE "WorkloadClusterUnreachable" {
             meaning: "The workload cluster does not answer, so no join token can be created.",
             next: "The controller asks it again every 15 seconds.",

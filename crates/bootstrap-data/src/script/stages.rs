@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::{END, Phase, Step, head, id, texts};
-use crate::{Command, File, Jinja, RenderError};
+use crate::{Command, File, RenderError};
 
 /// The script's first argument is the stage, and the others go to `k0s install`. Without one it runs all stages.
 ///
@@ -19,7 +19,7 @@ pub(crate) fn staged(
         step.command = Command::Script(format!("{} \"$@\"", step.command.to_posix()));
     }
     let head = head(&steps, fail_on_command_error, &id(files, &steps));
-    let texts = texts(&steps, Jinja::Current)?;
+    let texts = texts(&steps)?;
     let start = steps.iter().position(|step| step.phase == Phase::Start).unwrap_or(steps.len());
     let [prepare, install, download, start] =
         [0..download.start, download.end..start, download, start..steps.len()]

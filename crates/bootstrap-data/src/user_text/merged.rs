@@ -37,17 +37,6 @@ impl Merged {
         Some(Self { config, ..Self::default() })
     }
 
-    /// Cloud-config is written again, because legacy templates rely on our indentation. `None` for anything else.
-    pub(crate) fn of_legacy_template(text: &str) -> Option<Self> {
-        if super::is_mime(text)
-            || ["#!", "#include", "#cloud-boothook"].iter().any(|mark| text.starts_with(mark))
-        {
-            return None;
-        }
-        let mapping: Map<String, Value> = serde_saphyr::from_str_with_options(text, yaml_1_1()).ok()?;
-        Some(Self { config: Config::read(&yaml(&mapping).ok()?, true)?, ..Self::default() })
-    }
-
     /// `None` if a part might mean something else after the merge.
     pub(super) fn of_message(text: &str) -> Option<Self> {
         let (mut merged, mut mapping, mut bodies) = (Self::default(), Map::new(), String::new());

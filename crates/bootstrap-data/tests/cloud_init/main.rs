@@ -3,7 +3,6 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking, its helpers too")]
 
-mod legacy;
 mod variables;
 
 use std::io::Write as _;
@@ -198,7 +197,7 @@ fn fixed() -> Vec<Value> {
 #[tokio::test]
 async fn c13_c33_cloud_init_reads_the_texts_of_users_as_it_reads_them_alone() {
     let seeds = if testbed::is_long_run() { 0..2000 } else { 0..100 };
-    let cases: Value = fixed().into_iter().chain(legacy::cases()).chain(seeds.flat_map(generated)).collect();
+    let cases: Value = fixed().into_iter().chain(seeds.flat_map(generated)).collect();
     let network = Network::scratch().await.unwrap();
     let options = MachineOptions { name: "judge".to_owned(), ..MachineOptions::default() };
     let host = Machine::start(&network, options).await.unwrap();

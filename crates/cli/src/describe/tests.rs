@@ -99,6 +99,20 @@ fn without_the_pods_the_cause_is_told_in_the_words_of_the_manager() {
 }
 
 #[test]
+fn c33_legacy_jinja_is_reported_before_any_host_waits() {
+    for (value, count) in [("true", 1), ("false", 0)] {
+        let more = json!({"metadata": {"annotations": {"k0smotron.io/legacy-jinja": value}}, "spec": {}});
+        let cluster = core("Cluster", "shop", &["Available True Available"], more);
+        let text = shown(&Gathered { cluster: Some(cluster), ..Gathered::default() });
+        assert_eq!(
+            (text.matches("LegacyJinja").count(), text.matches("indent(6)").count()),
+            (count, count),
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn a_pod_that_starts_needs_nothing_from_the_user() {
     let hosted = hosted(&["ControlPlaneFunctional False NoReadyReplicas no replica is Ready yet"]);
     let others = vec![object("v1", "Pod", "kmc-shop-0", &[], json!({}))];

@@ -1,5 +1,6 @@
 //! The parts of a cluster, each below the one that it belongs to.
 
+use api::reasons::worker_config::data_secret_available::LEGACY_JINJA;
 use api::time_to_live::{TimeToLive, is_protected};
 use cluster_api::names::{LABEL_CONTROL_PLANE, LABEL_DEPLOYMENT_NAME, LABEL_POOL_NAME};
 use jiff::Timestamp;
@@ -130,7 +131,17 @@ fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
         }
     }
     parts.extend(take(&|_| true));
-    Part::new(cluster, parts)
+    let mut part = Part::new(cluster, parts);
+    part.findings.extend(legacy_jinja(cluster, &part));
+    part
+}
+
+/// Nothing waits until a host needs new data, which is often an urgent repair. So the annotation is reported before that.
+fn legacy_jinja(cluster: &Value, part: &Part) -> Option<Finding> {
+    let is_requested = from_value(cluster.clone()).is_ok_and(|it| api::legacy_jinja::is_requested(&it));
+    let is_reported = part.all_findings().iter().any(|it| it.reason == LEGACY_JINJA.name);
+    (is_requested && !is_reported)
+        .then(|| Finding { rank: Rank::Remark, ..Finding::new(LEGACY_JINJA, "", &Value::Null) })
 }
 
 /// Its config and its host are shown only if they have something to say.

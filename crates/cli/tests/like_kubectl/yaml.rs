@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use bootstrap_data::{File, Jinja, NodeSetup, Permissions};
+use bootstrap_data::{File, NodeSetup, Permissions};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::{RngSeed, TestRunner};
@@ -99,8 +99,7 @@ fn convert_reads_values_as_kubectl_does() -> Result<()> {
 fn kubectl_reads_any_cloud_config() -> Result<()> {
     const TAG: &str = "{{ v1.region }}";
     let (mut documents, mut setups) = (Vec::new(), Vec::new());
-    let form = prop::sample::select(vec![Jinja::Current, Jinja::Legacy]);
-    for (text, is_template, rules) in samples(2000, &(TEXT, any::<bool>(), form)) {
+    for (text, is_template) in samples(2000, &(TEXT, any::<bool>())) {
         let text = if is_template { format!("{text}\n{TAG}\n") } else { text };
         let setup = NodeSetup {
             files: vec![File::new("/a", Permissions::PUBLIC, text.clone())],
@@ -108,7 +107,7 @@ fn kubectl_reads_any_cloud_config() -> Result<()> {
             ..NodeSetup::default()
         };
         // Templates and commands cannot have all characters.
-        let Ok(data) = rules.cloud_config(&setup) else { continue };
+        let Ok(data) = bootstrap_data::cloud_config(&setup) else { continue };
         let data = data.expose_str().context("not text")?;
         documents.push(format!("apiVersion: test/v1\nkind: Data\nmetadata: {{name: a}}\n{data}"));
         setups.push(text);

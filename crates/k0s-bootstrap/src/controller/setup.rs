@@ -54,7 +54,7 @@ pub fn ours(
     if let Some(path) = &config_path {
         // Users edit this file with sed, so it looks as in the Go implementation: compact JSON with sorted keys.
         let text = format!("{}\n", k0s::sorted(&config.to_value()));
-        let template = Some(bootstrap_data::tags_in_json(&text)).filter(|it| parts.jinja.is_template(it));
+        let template = Some(bootstrap_data::tags_in_json(&text)).filter(|it| bootstrap_data::is_template(it));
         ours.files.push(File::new(path, Permissions::PRIVATE, template.unwrap_or(text)));
     }
     ours.files.extend(key_files(data_dir, secrets.keys));

@@ -51,6 +51,8 @@ pub enum Wait {
     Content(Vec<Missing>),
     /// Less of that content; the message says how much there is.
     LessContent(String),
+    /// Texts for today's Jinja rules; the message names one that may not be.
+    AdaptedJinja(String),
     /// The workload cluster does not answer, and why.
     WorkloadCluster(String),
 }
@@ -89,10 +91,13 @@ pub fn ready_cluster<'a, S: Spec>(
     }
 }
 
-/// The step, unless all content that the config refers to is known to exist.
+/// The step, unless all content that the config refers to is known to exist, and can be rendered as it is meant.
 pub fn has_content<S: Spec>(facts: &HostFacts<S>) -> Result<(), HostStep> {
     if let Some(why) = &facts.too_large {
         return Err(HostStep::Wait(Wait::LessContent(why.clone())));
+    }
+    if let Some(why) = &facts.legacy_jinja {
+        return Err(HostStep::Wait(Wait::AdaptedJinja(why.clone())));
     }
     match &facts.missing {
         Some(missing) if missing.is_empty() => Ok(()),

@@ -1,6 +1,6 @@
 //! What only the host fills in: expansions of its shell (C-32) and templates of cloud-init (C-33).
 
-use bootstrap_data::{Command, Jinja, Phase, Step, quote_expanding, quote_posix, template_problem};
+use bootstrap_data::{Command, Phase, Step, is_template, quote_expanding, quote_posix, template_problem};
 use cluster_api::ValidationError;
 
 use super::node_address;
@@ -42,10 +42,8 @@ pub fn errors(parts: &Parts<'_>, role: k0s::Role, remote: bool) -> Vec<Validatio
         }
     }
     if parts.spec.ignition().is_none() {
-        // By the legacy rules, a block may begin in one command and end in the next.
-        let stands_alone = !remote && parts.jinja == Jinja::Current;
         let problems =
-            templates(parts).filter_map(|(field, text)| Some((field, template_problem(text, stands_alone)?)));
+            templates(parts).filter_map(|(field, text)| Some((field, template_problem(text, !remote)?)));
         errors.extend(problems.map(|(field, why)| ValidationError::new(field, "", why)));
     }
     errors
@@ -61,11 +59,11 @@ fn templates<'a>(parts: &'a Parts<'_>) -> impl Iterator<Item = (String, &'a str)
     ];
     let mut all = Vec::new();
     for (name, items) in lists {
-        let items = items.iter().enumerate().filter(|(_, item)| parts.jinja.is_template(item));
+        let items = items.iter().enumerate().filter(|(_, item)| is_template(item));
         all.extend(items.map(|(index, item)| (format!("spec.{name}[{index}]"), item.as_str())));
     }
     for (index, (part, file)) in parts.files.iter().zip(spec.files).enumerate() {
-        let text = file.content.as_deref().filter(|text| parts.jinja.renders(part.rendering, text));
+        let text = file.content.as_deref().filter(|text| part.rendering.renders(text));
         all.extend(text.map(|text| (format!("spec.files[{index}].content"), text)));
     }
     all.into_iter()

@@ -52,7 +52,7 @@ pub struct Options {
 }
 
 /// The spec of a bootstrap config.
-pub trait Spec: Clone + Default + Send + Sync + 'static {
+pub trait Spec: Clone + Default + serde::Serialize + Send + Sync + 'static {
     /// The kind that has this spec.
     type Kind: Primary;
     /// What its hosts become.

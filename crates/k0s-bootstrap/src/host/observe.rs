@@ -17,6 +17,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Entry, Key, Reconcile, Tie};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use workload::SecretFact;
 
 use super::content::{self, Missing};
@@ -57,6 +58,9 @@ pub struct HostFacts<S: Default> {
     /// A message, if that content exceeds its limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub too_large: Option<String>,
+    /// A message, if the data was written for other Jinja rules.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub legacy_jinja: Option<String>,
     /// The line of `customUserDataRef` that the host cannot read, and why.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_data_flaw: Option<String>,
@@ -159,7 +163,7 @@ pub struct ClusterFacts {
     /// It was taken over, so a shell reads the arguments. Known only while data may have to be made.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub shell_arguments: bool,
-    /// It asks for the Jinja rules of the first release.
+    /// It has the annotation of [`api::legacy_jinja`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub legacy_jinja: bool,
 }
@@ -231,10 +235,7 @@ impl From<&Cluster> for ClusterFacts {
             control_plane_initialized: cluster.control_plane_initialized(),
             hosted: crate::is_hosted(cluster),
             shell_arguments: false,
-            legacy_jinja: cluster
-                .annotations()
-                .get("k0smotron.io/legacy-jinja")
-                .is_some_and(|it| it == "true"),
+            legacy_jinja: api::legacy_jinja::is_requested(cluster),
             hibernated: control_plane_says(cluster, HIBERNATED).is_some(),
             address_needed: control_plane_says(cluster, ADDRESS_NEEDED).map(str::to_owned),
         }
@@ -320,6 +321,7 @@ impl Hosts {
             data,
             missing: None,
             too_large: None,
+            legacy_jinja: None,
             user_data_flaw: None,
             shell_expansion: self.shell_expansion || shell_arguments,
             verbatim: None,
@@ -333,9 +335,12 @@ impl Hosts {
     pub async fn observe_content<S: Spec>(&self, facts: &mut HostFacts<S>) -> anyhow::Result<()> {
         let ConfigFacts { namespace, spec, .. } = &facts.config;
         let mut found = content::read(&self.client, namespace, spec.common()).await?;
-        // These have other readers than cloud-init.
-        let is_lenient = facts.owner.as_ref().is_some_and(|it| it.remote)
-            || facts.cluster.as_ref().is_some_and(|it| it.legacy_jinja);
+        if facts.cluster.as_ref().is_some_and(|it| it.legacy_jinja) {
+            facts.legacy_jinja =
+                api::legacy_jinja::obstacle("spec", &json!(spec), spec.common(), &found.contents);
+        }
+        // A RemoteMachine has another reader than cloud-init.
+        let is_lenient = facts.owner.as_ref().is_some_and(|it| it.remote);
         let custom = found
             .contents
             .remove(CUSTOM)

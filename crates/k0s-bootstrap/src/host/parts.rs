@@ -2,7 +2,7 @@
 
 use api::defaults::HostSpec;
 use api::worker_config::Platform;
-use bootstrap_data::{Jinja, Permissions, PermissionsError, Rendering};
+use bootstrap_data::{Permissions, PermissionsError, Rendering};
 use cluster_api::ValidationError;
 use k0s::{Download, NodeArgs, Version};
 
@@ -32,8 +32,6 @@ pub struct Parts<'a> {
     pub given: Vec<k0s::Word>,
     /// The host's shell expands them, and the URL of the download.
     pub shell_expansion: bool,
-    /// Which texts cloud-init renders.
-    pub jinja: Jinja,
     /// The bootstrap stops when a command of the user fails.
     pub fail_on_command_error: bool,
 }
@@ -62,9 +60,6 @@ impl<'a> Parts<'a> {
             parts.words = parts.given.iter().map(|word| word.text.clone()).collect();
         }
         parts.shell_expansion = parts.spec.shell_expansion.unwrap_or(facts.shell_expansion);
-        if facts.cluster.as_ref().is_some_and(|it| it.legacy_jinja) {
-            parts.jinja = Jinja::Legacy;
-        }
         let mut errors = super::expansion::errors(&parts, S::ROLE, owner.remote);
         errors.extend(super::windows::error_of_version(&parts));
         if errors.is_empty() { Ok(parts) } else { Err(errors) }
@@ -119,7 +114,6 @@ impl<'a> Parts<'a> {
                 words: spec.words(),
                 given: k0s::read_args(spec.args),
                 shell_expansion: spec.shell_expansion == Some(true),
-                jinja: Jinja::Current,
                 // A RemoteMachine reports a failure and tries again. Elsewhere nobody would see why the host never
                 // joins, so the bootstrap goes on, as cloud-init does (C-29).
                 fail_on_command_error: spec.fail_on_command_error.unwrap_or(owner.remote),

@@ -116,7 +116,7 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
 fn retry<S: Spec>(wait: &Wait) -> Next {
     match wait {
         Wait::Cluster(_) | Wait::Infrastructure | Wait::Endpoint => Next::OnChange,
-        Wait::Content(_) | Wait::LessContent(_) => Next::In(CONTENT_RETRY),
+        Wait::Content(_) | Wait::LessContent(_) | Wait::AdaptedJinja(_) => Next::In(CONTENT_RETRY),
         Wait::WorkloadCluster(_) if S::ROLE == k0s::Role::Controller => Next::In(CONTROLLER_RETRY),
         Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
     }

@@ -4,7 +4,7 @@ use anyhow::{Context as _, ensure};
 use api::worker_config::ProvisionerType;
 use bootstrap_data::{
     Command, Custom, Downloader, File, NodeSetup, Permissions, Phase, Rendering, SENTINEL, ScriptOptions,
-    Step, ignition, uses_variables, windows, with_variables,
+    Step, cloud_config, ignition, uses_variables, windows, with_bootstrap_script, with_variables,
 };
 use pki::SecretBytes;
 
@@ -64,7 +64,7 @@ pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -
     let mut steps = steps(parts, ours, script);
     let install = expand_install(parts, &mut steps);
     let mut setup = if script {
-        parts.jinja.with_bootstrap_script(files, &steps, options(parts))?
+        with_bootstrap_script(files, &steps, options(parts))?
     } else {
         let commands = steps.into_iter().map(|step| step.command).collect();
         NodeSetup { files, commands, ..NodeSetup::default() }
@@ -105,7 +105,7 @@ pub fn user_data(
         (Some(settings), _) => ("ignition", ignition(&setup, settings.options())?),
         (_, ProvisionerType::Powershell) => ("powershell", windows::powershell(&setup)),
         (_, ProvisionerType::PowershellXml) => ("powershell-xml", windows::powershell_xml(&setup)),
-        _ => ("cloud-config", parts.jinja.cloud_config(&setup)?),
+        _ => ("cloud-config", cloud_config(&setup)?),
     };
     Ok((setup, format, text))
 }

@@ -53,6 +53,7 @@ pub fn waiting(wait: Wait) -> Condition {
             (reasons::WAITING_FOR_CONTENT, missing.collect::<Vec<_>>().join("; "))
         }
         Wait::LessContent(why) => (reasons::CONTENT_TOO_LARGE, why),
+        Wait::AdaptedJinja(why) => (reasons::LEGACY_JINJA, why),
         Wait::WorkloadCluster(why) => (reasons::WORKLOAD_CLUSTER_UNREACHABLE, why),
     };
     Condition::new(reasons::TYPE, false, reason, message)

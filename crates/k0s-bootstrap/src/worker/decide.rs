@@ -70,7 +70,7 @@ pub enum Wait {
 /// 5. The spec is invalid: report the errors.
 /// 6. Cluster, infrastructure, endpoint, control plane or CA are missing, or the control plane is hibernated or needs an
 ///    address: wait.
-/// 7. Content that the config refers to is missing: wait.
+/// 7. Content that the config refers to is missing, or was written for other Jinja rules: wait.
 /// 8. The workload cluster does not answer: wait.
 /// 9. The workload cluster does not serve the minor version or the profile of the worker: report what it serves
 ///    (K0S-21).

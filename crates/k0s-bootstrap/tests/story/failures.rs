@@ -1,7 +1,7 @@
 //! What happens when something fails or is wrong.
 
 use anyhow::{Context as _, Result};
-use serde_json::json;
+use serde_json::{Value, json};
 use testbed::faults::{Fault, FaultHandle, Rule, client_with};
 
 use crate::world::{World, secret, text};
@@ -168,6 +168,29 @@ async fn referenced_content_is_read_once_and_only_up_to_its_limit() -> Result<()
     );
     assert!(world.tokens().await?.is_empty());
     world.worker("default", files(1)).await?;
+    world.reason("default", "DataSecretAvailable", "Available").await?;
+    process.stop().await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn c33_data_with_a_tag_waits_while_the_cluster_asks_for_legacy_jinja() -> Result<()> {
+    let world = World::new().await?;
+    world.complete("default").await?;
+    let cluster = world.cluster("default")?["metadata"]["name"].as_str().context("no name")?.to_owned();
+    let annotation =
+        |value: Value| json!({"metadata": {"annotations": {"k0smotron.io/legacy-jinja": value}}});
+    world.patch("default", "Cluster", &cluster, annotation(json!("true"))).await?;
+    world.apply(&[secret("default", "custom", "d", "runcmd: [\"echo {{ 1 + 1 }}\"]")]).await?;
+    let custom = json!({"customUserDataRef": {"secretRef": {"name": "custom", "key": "d"}}});
+    world.worker("default", json!({"provisioner": custom})).await?;
+    let process =
+        World::start(client_with(world.management.admin()?.config().await?, &FaultHandle::new())?, "default");
+    let message = world.reason("default", "DataSecretAvailable", "LegacyJinja").await?;
+    assert!(message.starts_with("spec.provisioner.customUserDataRef has a Jinja tag"), "{message}");
+    assert!(world.tokens().await?.is_empty());
+
+    world.patch("default", "Cluster", &cluster, annotation(Value::Null)).await?;
     world.reason("default", "DataSecretAvailable", "Available").await?;
     process.stop().await;
     Ok(())

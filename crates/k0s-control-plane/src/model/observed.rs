@@ -49,7 +49,7 @@ pub struct Observed {
     pub template: Result<Template, String>,
     pub parts: Vec<Part>,
     /// What a new Machine would lack. It is read only when one is due.
-    pub missing: Option<String>,
+    pub missing: Option<(cluster_api::Reason, String)>,
     /// It is read only while it may have to be released.
     pub init_lock: Option<InitLock>,
     /// Its metadata, at any time.

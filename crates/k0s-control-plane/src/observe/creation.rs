@@ -1,14 +1,16 @@
 //! The reads that only the creation of a Machine needs.
 
 use anyhow::Context as _;
+use api::reasons::k0s_control_plane::reconciled::{LEGACY_JINJA, REFERENCE_MISSING};
 use api::records::{INIT_LOCK_KEY, init_lock};
-use api::{K0sControlPlane, PooledRemoteMachine};
-use cluster_api::ContractVersionedObjectReference as Reference;
+use api::{K0sControlPlane, PooledRemoteMachine, legacy_jinja};
 use cluster_api::names::LABEL_CONTROL_PLANE_NAME;
+use cluster_api::{ContractVersionedObjectReference as Reference, Reason};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
 use reconcile::{Lookup, ObjectId, Reconcile};
+use serde_json::json;
 
 use super::config_named;
 use crate::ControlPlanes;
@@ -72,24 +74,29 @@ pub async fn lock(client: &kube::Client, namespace: &str, cluster: &str) -> anyh
     }))
 }
 
-/// A CRD, Secret, ConfigMap or pool without which a new Machine would never start.
+/// A CRD, Secret, ConfigMap or pool without which a new Machine would never start, or a text that its data would wait for.
 pub async fn missing_reference(
     controller: &ControlPlanes,
     observed: &Observed,
-) -> anyhow::Result<Option<String>> {
+) -> anyhow::Result<Option<(Reason, String)>> {
     if controller.configs.resource(&config_named("")).is_none() {
-        return Ok(Some(
-            "the CRD of K0sControllerConfig is missing; install the bootstrap provider of k0smotron".into(),
-        ));
+        let why = "the CRD of K0sControllerConfig is missing; install the bootstrap provider of k0smotron";
+        return Ok(Some((REFERENCE_MISSING, why.to_owned())));
     }
     // What is wrong with the template is known without a request, and is reported first.
     let Ok(template) = &observed.template else { return Ok(None) };
     let (client, namespace) = (&controller.client, observed.namespace());
-    let sources = observed.object.spec.k0s_config_spec.host().sources("spec.k0sConfigSpec").into_iter();
+    let (path, spec) = ("spec.k0sConfigSpec", &observed.object.spec.k0s_config_spec);
+    let sources = spec.host().sources(path).into_iter();
     let references = sources.filter_map(|(field, it)| reconcile::Reference::new(field, it.keys())).collect();
     let found = reconcile::read_referenced(client, namespace, references).await?;
     if let Some(why) = found.missing.first().map(|(field, what)| missing(field, what)).or(found.too_large) {
-        return Ok(Some(why));
+        return Ok(Some((REFERENCE_MISSING, why)));
+    }
+    if observed.cluster.as_ref().is_some_and(legacy_jinja::is_requested)
+        && let Some(why) = legacy_jinja::obstacle(path, &json!(spec), spec.host(), &found.contents)
+    {
+        return Ok(Some((LEGACY_JINJA, why)));
     }
     if !template.is_remote() {
         return Ok(None);
@@ -100,7 +107,7 @@ pub async fn missing_reference(
     let hosts = hosts.list(&ListParams::default()).await.context("cannot list PooledRemoteMachines")?;
     Ok(hosts.iter().all(|host| host.data["spec"]["pool"] != pool).then(|| {
         let field = format!("spec.template.spec.pool of RemoteMachineTemplate {}", template.entry.name());
-        missing(&field, &format!("a PooledRemoteMachine of the pool {pool:?}"))
+        (REFERENCE_MISSING, missing(&field, &format!("a PooledRemoteMachine of the pool {pool:?}")))
     }))
 }
 

@@ -41,7 +41,7 @@ pub async fn observe(
             break;
         }
     }
-    let missing = creation::missing_reference(controller, &asking).await?;
+    let missing = creation::missing_reference(controller, &asking).await?.map(|(_, why)| why);
     observed.original = Some(match missing.or_else(|| asking.template.as_ref().err().cloned()) {
         Some(why) => Err(format!("Machine {machine} cannot be copied for a repair either ({why})")),
         None => Ok(Original { machine, observed: Box::new(asking) }),

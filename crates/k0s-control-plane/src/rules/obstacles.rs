@@ -56,7 +56,10 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     if !conflicts.is_empty() {
         return Some((reason::INVALID_SPEC, ValidationError::join(&conflicts)));
     }
-    if let Some(missing) = observed.missing.as_ref().or(observed.template.as_ref().err()) {
+    if observed.missing.is_some() {
+        return observed.missing.clone();
+    }
+    if let Err(missing) = &observed.template {
         return Some((reconciled::REFERENCE_MISSING, missing.clone()));
     }
     let is_remote = observed.template.as_ref().is_ok_and(Template::is_remote);

@@ -1,4 +1,4 @@
-//! `spec.rollout.includeReferencedContent`.
+//! The content that controllers are given: `spec.rollout.includeReferencedContent`, and texts for other Jinja rules.
 
 use anyhow::Result;
 use serde_json::json;
@@ -46,4 +46,22 @@ async fn c84_changed_content_rolls_once_and_nothing_else_does() -> Result<()> {
         world.stays(states).await?;
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn c33_no_rollout_begins_whose_bootstrap_data_would_wait_for_adapted_jinja() -> Result<()> {
+    let server = api_server().await?;
+    let world = &mut World::new(&server, "jinja", 1, "v1.36.3").await?;
+    world.actor.hurries = true;
+    let annotation = |value| json!({"metadata": {"annotations": {"k0smotron.io/legacy-jinja": value}}});
+    world.objects.patch("Cluster", "c", annotation(json!("true"))).await?;
+    // Without a tag, the annotation changes nothing.
+    world.settles(1).await?;
+
+    world.edit(json!({"k0sConfigSpec": {"preK0sCommands": ["echo {{ machine }}"]}})).await?;
+    world.says("Reconciled", &["spec.k0sConfigSpec.preK0sCommands[0] has a Jinja tag"]).await?;
+    world.stays(&[Voting]).await?;
+
+    world.objects.patch("Cluster", "c", annotation(json!(null))).await?;
+    world.reaches(&[Gone, Voting]).await
 }

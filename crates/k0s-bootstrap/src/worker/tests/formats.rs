@@ -174,15 +174,3 @@ fn t23_windows_paths_keep_their_backslashes_in_a_cluster_that_was_taken_over() {
     let (setup, ..) = render(&observed, "", CLOUD).unwrap();
     assert!(setup.install.unwrap().join("|").contains(r"D:\data"));
 }
-
-#[test]
-fn c33_an_annotation_of_the_cluster_chooses_the_legacy_rules() {
-    let spec = json!({"files": [{"path": "/a.j2", "content": "{{ machine }}"}], "preK0sCommands": ["echo {{ machine }}"]});
-    for (value, rendered) in [("true", 0), ("false", 2)] {
-        let cluster = json!({"metadata": {"annotations": {"k0smotron.io/legacy-jinja": value}}, "spec": {}});
-        let mut observed = with(json!({"config": {"spec": spec}}));
-        observed.host.cluster =
-            Some((&serde_json::from_value::<cluster_api::Cluster>(cluster).unwrap()).into());
-        assert_eq!(render(&observed, "", CLOUD).unwrap().2.matches("{{ machine }}").count(), rendered);
-    }
-}
