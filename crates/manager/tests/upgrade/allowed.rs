@@ -164,7 +164,16 @@ pub fn findings(
                 && it.path.starts_with("/status") == (write.subresource == "status")
         })
     };
-    let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
+    // A stored pod template is applied once as it is. Any change of the spec, even an undone one, would show in the generation.
+    let keeps_template = |write: &AuditEntry| {
+        let is_same = |it: &&AuditEntry| it.uri == write.uri;
+        (&*write.resource, &*write.verb) == ("statefulsets", "patch")
+            && writes.iter().filter(is_same).count() == 1
+    };
+    let writes = writes
+        .iter()
+        .filter(|it| !is_explained(it) && !keeps_template(it))
+        .map(|it| format!("{} {}", it.verb, it.uri));
     let is_before_adbdf4fc = !base.has_health_checks();
     let came_with_adbdf4fc = |change: &Change| {
         WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path))

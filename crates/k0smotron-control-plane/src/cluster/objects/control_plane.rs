@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::config::Discovered;
 use super::template::Template;
-use super::{additions, konnectivity, monitoring, nats, probes, script};
+use super::{container, konnectivity, monitoring, nats, probes, script};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quantity;
 use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
@@ -165,7 +165,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             "containers": [{
                 "name": "controller",
                 "image": wanted.image,
-                "terminationMessagePolicy": additions::FROM_LOG,
+                "terminationMessagePolicy": container::FROM_LOG,
                 "imagePullPolicy": "IfNotPresent",
                 "args": args,
                 "ports": ports,

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_of, sized_claim, spread};
 use super::template::Template;
-use super::{additions, owner_check, restricted, service};
+use super::{container, owner_check, restricted, service};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quorum::QuorumRecovery;
 use crate::cluster::model::record::Record;
@@ -100,7 +100,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
     let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(wanted)));
     let check = restricted::check_access(wanted, "/var/lib/k0s/etcd /var/lib/k0s/etcd/member");
     // A member talks only to other members.
-    let script = additions::without_proxy("*")
+    let script = container::without_proxy("*")
         + &check
         + &owner_check::in_etcd()
         + &prologue.unwrap_or_default()
@@ -137,7 +137,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
             "containers": [{
                 "name": "etcd",
                 "image": wanted.etcd_image,
-                "terminationMessagePolicy": additions::FROM_LOG,
+                "terminationMessagePolicy": container::FROM_LOG,
                 "imagePullPolicy": "IfNotPresent",
                 "command": args,
                 "env": [

@@ -28,19 +28,3 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
         template["metadata"]["annotations"][SCRATCH] = scratch.join(",").into();
     }
 }
-
-/// Removes from a generated template what the live one does not have yet.
-pub fn keep_as_in(live: &Value, template: &mut Value) {
-    if let Some(spec) = template["spec"].as_object_mut().filter(|_| live["spec"]["tolerations"].is_null()) {
-        spec.shift_remove("tolerations");
-    }
-    let Some(metadata) = template["metadata"].as_object_mut() else { return };
-    let Some(Value::Object(annotations)) = metadata.get_mut("annotations") else { return };
-    annotations.retain(|key, _| {
-        ![SCRATCH, SAFE_TO_EVICT, DO_NOT_DISRUPT].contains(&&**key)
-            || !live["metadata"]["annotations"][key].is_null()
-    });
-    if annotations.is_empty() {
-        metadata.shift_remove("annotations");
-    }
-}

@@ -7,7 +7,7 @@ use api::records::{IMAGE, image_of};
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::additions::FROM_LOG;
+use super::container::FROM_LOG;
 use super::restricted::LAUNCHER;
 use crate::cluster::model::facts::{SetFact, main_container};
 use crate::cluster::model::labels::Component;

@@ -1,9 +1,9 @@
 //! Layer 2: the generated objects, each built by a pure function. They have the form in which the API server stores them, so
 //! that an object that is as it should be is recognised without a request.
 
-pub mod additions;
 mod audit;
 pub mod config;
+pub mod container;
 pub mod control_plane;
 pub mod customise;
 pub mod etcd;

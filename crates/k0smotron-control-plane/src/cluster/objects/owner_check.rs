@@ -1,7 +1,7 @@
 //! A volume names its cluster in a file, and a pod does not start on that of another one (H-167).
 //!
 //! Only the pod can read the volume. It learns what to expect from a ConfigMap, so that no template depends on that. Where
-//! either side is missing, as with the volumes of earlier releases, it starts.
+//! either side is missing, as on a stored volume without that file, it starts.
 
 use api::records::{DATA_MARK, DataMark};
 use api::snapshot::Network;
@@ -10,7 +10,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::{inventory, nats};
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
 
@@ -60,21 +60,6 @@ pub(super) fn volume_of_etcd(wanted: &Wanted<'_>) -> [Value; 2] {
         json!({"name": VOLUME, "configMap": {"name": wanted.names.telemetry(), "optional": true}}),
         json!({"name": VOLUME, "mountPath": IN_ETCD, "readOnly": true}),
     ]
-}
-
-/// Takes all that out of a generated template of etcd, if this StatefulSet does not have it yet (H-28).
-pub(super) fn keep_as_in(set: &Seen<SetFact>, template: &mut Value) {
-    if set.fact.template.contains(IN_ETCD) || !template["spec"]["containers"][0]["command"].is_array() {
-        return;
-    }
-    for list in ["/spec/volumes", "/spec/containers/0/volumeMounts"] {
-        if let Some(Value::Array(items)) = template.pointer_mut(list) {
-            items.retain(|it| it["name"] != VOLUME);
-        }
-    }
-    if let Some(Value::String(script)) = template.pointer_mut("/spec/containers/0/command/2") {
-        *script = script.replace(&in_etcd(), "");
-    }
 }
 
 /// What a cluster's data is known by, without the versions.

@@ -5,7 +5,7 @@ use cluster_api::ValidationError;
 use k0s::{Stacks, Version};
 use serde_json::{Value, json};
 
-use super::{additions, customise, hurry, nats, owner_check, restricted, storage, tuning};
+use super::{container, customise, hurry, nats, owner_check, restricted, storage, tuning};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::{DataVolume, Wanted};
@@ -85,17 +85,7 @@ fn has_usual_database(wanted: &Wanted<'_>) -> bool {
         && !k0s::flags(&wanted.spec.control_plane_flags).iter().any(moves_it)
 }
 
-/// This template with the script of the running pods, if that is another one.
-pub(in crate::cluster) fn as_in(set: &Seen<SetFact>, template: &Value) -> Option<Value> {
-    if set.fact.template.contains(&template.pointer(SCRIPT)?.to_string()) {
-        return None;
-    }
-    let mut former = template.clone();
-    *former.pointer_mut(SCRIPT)? = set.fact.template().pointer_mut(SCRIPT)?.take();
-    Some(former)
-}
-
-/// Makes the template of an earlier release, whose k0s may be older than the wanted one, safe for a restored database.
+/// Makes a stored template without the hold, whose k0s may be older than the wanted one, safe for a restored database.
 pub(in crate::cluster) fn add_hold(wanted: &Wanted<'_>, template: &mut Value) {
     if template["spec"]["containers"][0]["args"][0] == "/bin/sh"
         && let Some(Value::String(script)) = template.pointer_mut(SCRIPT)
@@ -121,16 +111,6 @@ fn hold(wanted: &Wanted<'_>, version: Option<&Version>) -> String {
 /// Whether the pods of a StatefulSet look for [`HAS_DATA`].
 pub fn is_guarded(set: &Seen<SetFact>) -> bool {
     set.fact.template.contains(GUARD_START)
-}
-
-/// The template as former releases have built it. Their pods get the guard when they restart anyway (H-28).
-pub fn remove_guard(template: &mut Value) {
-    if let Some(script) = template.pointer_mut(SCRIPT)
-        && let Some((_, rest)) =
-            script.as_str().and_then(|text| text.strip_prefix(GUARD_START)?.split_once('\n'))
-    {
-        *script = rest.into();
-    }
 }
 
 /// Whether a pod has refused to start for that reason.
@@ -176,7 +156,7 @@ pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
         script = restricted::script(wanted, &script);
     }
     if wanted.runs_etcd() {
-        script.insert_str(0, &additions::without_proxy(&storage::etcd_host(wanted)));
+        script.insert_str(0, &container::without_proxy(&storage::etcd_host(wanted)));
     }
     let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(&limited_exec());
     let limit = TIME_LIMIT.into_iter().filter(|_| lacks_limit);

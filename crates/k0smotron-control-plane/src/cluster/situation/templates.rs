@@ -3,21 +3,14 @@
 use cluster_api::ValidationError;
 
 use super::Situation;
-use crate::cluster::model::facts::{Seen, SetFact, config_secret};
+use crate::cluster::model::facts::config_secret;
 use crate::cluster::objects::etcd::minor;
-use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, RENDERED, Template};
-use crate::cluster::objects::{self, customise, etcd_quota, inputs, script};
+use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, Template};
+use crate::cluster::objects::{self, customise, etcd_quota, inputs};
 use crate::cluster::rules::from_go::conversion::{self, Conversion};
 use crate::cluster::rules::permits::{Disruption, Set, Urgency};
 use crate::cluster::rules::pods::{correction, hibernation, images, rollback, surge, upgrade};
 use crate::cluster::rules::storage::{lists, space};
-
-/// Whether its pods run, and have no reason to restart.
-fn stays(set: &Seen<SetFact>, inputs: &str, endpoint: &str) -> bool {
-    set.fact.replicas > 0
-        && set.annotation(INPUTS) == Some(inputs)
-        && set.annotation(ENDPOINT) == Some(endpoint)
-}
 
 impl Situation<'_> {
     pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
@@ -34,33 +27,19 @@ impl Situation<'_> {
         let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
-                let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
-                let inputs = inputs::control_plane(&self.wanted, self.source());
-                let endpoint = discovered.digest();
-                let staying = live.filter(|set| stays(set, &inputs, &endpoint));
-                if let Some(set) = staying {
-                    objects::additions::keep_as_in(set, &mut body);
-                }
-                if staying.is_some_and(|set| !script::is_guarded(set)) {
-                    script::remove_guard(&mut body);
-                }
-                let customised = |body| {
-                    customise::template(&self.wanted, customise::CONTROL_PLANE, body)
-                        .map(|it| images::recorded(it, staying))
-                };
-                // With the script of the release that built it, the StatefulSet needs no write (H-28).
-                let former = staying.and_then(|set| {
-                    let former = customised(script::as_in(set, &body)?).ok()?;
-                    (set.annotation(RENDERED)? == k0s::digest(&former)).then_some(former)
-                });
+                let body = objects::control_plane::template(&self.wanted, &discovered, &name);
                 let candidate = Candidate {
-                    inputs,
-                    endpoint,
+                    inputs: inputs::control_plane(&self.wanted, self.source()),
+                    endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
                     data_source: hibernation::data_source(self.seen),
-                    body: former.map_or_else(|| customised(body), Ok)?,
+                    body: images::recorded(customise::template(
+                        &self.wanted,
+                        customise::CONTROL_PLANE,
+                        body,
+                    )?),
                     held_back,
                 };
                 correction::choose(self.seen, &self.wanted, Set::ControlPlane, candidate)
@@ -76,13 +55,15 @@ impl Situation<'_> {
         self.choose_etcd_template(trusted_cas)
     }
 
-    /// Whether a template stays that a former release has built with the cache. Its config Secret must keep its name, so that
-    /// it can be written again (H-28).
+    /// Whether the pods keep a stored template whose config Secret has the watch cache on. That Secret must keep its name, so
+    /// that it can be written again (H-28).
     fn keeps_watch_cache(&self) -> bool {
         let Some((set, discovered)) = self.seen.control_plane.as_ref().zip(self.discovered()) else {
             return false;
         };
-        stays(set, &inputs::control_plane(&self.wanted, self.source()), &discovered.digest())
+        set.fact.replicas > 0
+            && set.annotation(INPUTS) == Some(&inputs::control_plane(&self.wanted, self.source()))
+            && set.annotation(ENDPOINT) == Some(&discovered.digest())
             && self.config_name(&discovered).ok() == config_secret(&set.fact.template()["spec"])
     }
 
@@ -101,10 +82,6 @@ impl Situation<'_> {
             if space::fits_quota(self.seen) {
                 etcd_quota::fit(&mut body);
             }
-            let staying = self.seen.etcd.as_ref().filter(|set| stays(set, &inputs, ""));
-            if let Some(set) = staying {
-                objects::additions::keep_as_in(set, &mut body);
-            }
             let candidate = Candidate {
                 inputs,
                 endpoint: String::new(),
@@ -112,7 +89,7 @@ impl Situation<'_> {
                 trusted_cas,
                 network: None,
                 data_source: None,
-                body: images::recorded(customise::template(&self.wanted, customise::ETCD, body)?, staying),
+                body: images::recorded(customise::template(&self.wanted, customise::ETCD, body)?),
                 held_back,
             };
             self.etcd_template = correction::choose(self.seen, &self.wanted, Set::Etcd, candidate)

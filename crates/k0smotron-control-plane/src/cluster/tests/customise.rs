@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::world::{after, applied, effects, exposed, running, serving, with_keys, with_spec};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::additions;
 use crate::cluster::objects::config::config;
+use crate::cluster::objects::container;
 use crate::cluster::objects::script;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::address::routing;
@@ -263,7 +263,7 @@ fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_no
     let script =
         template(("ConfigMap", "entrypoint"), json!({"data": {"k0smotron-entrypoint.sh": "echo $$"}}));
     let script = script["spec"]["containers"][0]["args"][2].as_str().unwrap();
-    assert!(script.starts_with(&additions::without_proxy("kmc-one-etcd-client.ns.svc")));
+    assert!(script.starts_with(&container::without_proxy("kmc-one-etcd-client.ns.svc")));
     assert!(k0s::Stacks::are_held_by(script));
     assert!(script.ends_with(") &\necho $$$$"), "the kubelet halves these");
 }

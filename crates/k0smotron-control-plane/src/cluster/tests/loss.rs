@@ -1,6 +1,6 @@
 //! A cluster whose data is gone (H-73).
 
-use super::settled::{ETCD, SQLITE, condition, settled};
+use super::settled::{ETCD, SQLITE, condition, settled, store_template};
 use super::world::{applied, effects, named, reconciled, running, with_spec};
 use crate::cluster::model::facts::ClaimFact;
 use crate::cluster::model::labels::CLUSTER_UID;
@@ -151,13 +151,12 @@ fn a_serving_pod_stays_when_its_pvc_loses_the_label_also_after_a_restart() {
 }
 
 #[test]
-fn pods_of_a_former_release_get_the_guard_when_they_start_anyway() {
+fn a_stored_template_gets_the_guard_when_its_pods_start_anyway() {
     for (replicas, guarded) in [(1, false), (0, true)] {
         let mut seen = settled(ON_NODE);
-        let set = &mut seen.control_plane.as_mut().unwrap().fact;
-        let mut template = set.template();
-        script::remove_guard(&mut template);
-        (set.template, set.replicas) = (template.to_string(), replicas);
+        let set = seen.control_plane.as_mut().unwrap();
+        store_template(set, set.fact.template.replace(script::HAS_DATA, "other"));
+        set.fact.replicas = replicas;
         let next = applied(&seen, ("StatefulSet", "kmc-one")).to_string();
         assert_eq!(next.contains(script::HAS_DATA), guarded, "with {replicas} replicas");
     }

@@ -9,7 +9,6 @@ use super::settled::{ETCD, condition, settled};
 use super::world::{applied, changed, effects, exposed, named, reconciled, running, with_keys, with_spec};
 use crate::cluster::model::facts::{ConfigMapFact, Seen};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::template::RENDERED;
 use crate::cluster::plan::plan;
 
 const REUSE: &str = "k0smotron.io/reuse-volumes";
@@ -147,29 +146,6 @@ fn h167_the_refusal_is_reported_and_no_template_is_rolled_back_for_it() {
     seen.status.version = Some("v1.36.3+k0s.2".into());
     assert!(condition(&plan(&seen), "EtcdHealthy").message.contains("the data of another cluster"));
     assert!(reconciled(seen).etcd.unwrap().fact.template.contains("--log-level=warn"));
-}
-
-#[test]
-fn h28_etcd_of_a_former_release_gets_the_check_with_its_next_change() {
-    let mut seen = settled(ETCD);
-    let set = seen.etcd.as_mut().unwrap();
-    let mut former = set.fact.template();
-    for list in ["/spec/volumes", "/spec/containers/0/volumeMounts"] {
-        former.pointer_mut(list).and_then(Value::as_array_mut).unwrap().pop();
-    }
-    let script = &mut former["spec"]["containers"][0]["command"][2];
-    let text = script.as_str().unwrap();
-    *script =
-        [&text[..text.find("expected=").unwrap()], &text[text.find("if ls ").unwrap()..]].concat().into();
-    assert!(!former.to_string().contains("owner"));
-    set.annotations.insert(RENDERED.into(), k0s::digest(&former));
-    // With a default of the API server, a template that is only kept would differ from the one that was applied.
-    let mut stored = former.clone();
-    stored["spec"]["dnsPolicy"] = "ClusterFirst".into();
-    set.fact.template = stored.to_string();
-    assert_eq!(applied(&seen, ("StatefulSet", "kmc-one-etcd"))["spec"]["template"], former);
-    let next = changed(seen, &format!("{ETCD}\nstorage: {{etcd: {{args: [--log-level=warn]}}}}"));
-    assert!(next.etcd.unwrap().fact.template.contains("exit 65"));
 }
 
 /// As a release has stored it. The sample is never edited.

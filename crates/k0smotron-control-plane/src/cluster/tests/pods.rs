@@ -4,11 +4,10 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::settled::{ETCD, condition, settled};
+use super::settled::{ETCD, condition, settled, store_template};
 use super::world::{applied, changed};
 use crate::cluster::model::facts::{self, PodFact, SetFact};
 use crate::cluster::model::observed::MissingPods;
-use crate::cluster::objects::template::RENDERED;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::pods::missing;
 
@@ -97,18 +96,15 @@ fn h_77_etcd_is_added_to_the_exemptions_of_the_user() {
 }
 
 #[test]
-fn h_28_older_pods_get_the_additions_only_when_they_restart_anyway() {
+fn h28_a_stored_template_stays_until_its_pods_restart_anyway() {
     let mut seen = settled(ETCD);
     for set in seen.control_plane.iter_mut().chain(&mut seen.etcd) {
         let (before, rest) = set.fact.template.split_once("export NO_PROXY").unwrap();
         let text = before.to_owned() + rest.split_once("\\n").unwrap().1;
-        set.fact.template = text.replace("FallbackToLogsOnError", "File");
-        let former = text.replace(r#""terminationMessagePolicy":"FallbackToLogsOnError","#, "");
-        set.annotations.insert(RENDERED.into(), k0s::digest(&serde_json::from_str(&former).unwrap()));
+        store_template(set, text.replace("FallbackToLogsOnError", "File"));
     }
     for set in seen.sets() {
-        let template = &applied(&seen, ("StatefulSet", &set.name))["spec"]["template"];
-        assert_eq!(Some(&*k0s::digest(template)), set.annotation(RENDERED));
+        assert_eq!(applied(&seen, ("StatefulSet", &set.name))["spec"]["template"], set.fact.template());
     }
     for set in changed(seen, &format!("{ETCD}\nserviceAccount: other")).sets() {
         assert!(

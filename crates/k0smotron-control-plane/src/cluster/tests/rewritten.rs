@@ -3,7 +3,7 @@
 use api::records::IMAGE;
 use serde_json::{Value, json};
 
-use super::settled::{condition, settled};
+use super::settled::{condition, settled, store_template};
 use super::world::{reconciled, with_spec};
 use crate::cluster::model::facts;
 use crate::cluster::model::observed::Observed;
@@ -16,14 +16,17 @@ const NOW: &str = "version: v1.36.3+k0s.2";
 fn rewritten(image: &str, has_record: bool, in_templates_too: bool) -> Observed {
     let mut seen = settled(NOW);
     for (set, pods) in [(&mut seen.control_plane, &mut seen.pods), (&mut seen.etcd, &mut seen.etcd_pods)] {
-        let set = &mut set.as_mut().unwrap().fact;
-        let mut template = set.template();
+        let set = set.as_mut().unwrap();
+        let mut template = set.fact.template();
         if !has_record {
             template["metadata"]["annotations"].as_object_mut().unwrap().remove(IMAGE).unwrap();
         }
         let mut pod = template.clone();
         pod["spec"]["containers"][0]["image"] = json!(image);
-        set.template = if in_templates_too { &pod } else { &template }.to_string();
+        store_template(set, template.to_string());
+        if in_templates_too {
+            set.fact.template = pod.to_string();
+        }
         pods[0].annotations = serde_json::from_value(pod["metadata"]["annotations"].clone()).unwrap();
         pods[0].fact.image = facts::pod(serde_json::from_value(pod).unwrap()).unwrap().image;
     }

@@ -4,10 +4,12 @@ use cluster_api::ValidationError;
 use workload::Reach;
 
 use super::world::{after, serving};
+use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::objects::template::RENDERED;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 pub const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: emptyDir}";
@@ -67,4 +69,10 @@ pub fn later(mut seen: Observed, seconds: i64) -> Observed {
 /// The same with a time to live, so that no safeguard keeps a pod with sqlite on an emptyDir.
 pub fn disposable(spec: &str) -> Observed {
     Observed { is_disposable: true, ..settled(spec) }
+}
+
+/// Gives a StatefulSet the pod template that another release has built from the same inputs.
+pub(super) fn store_template(set: &mut Seen<SetFact>, template: String) {
+    set.annotations.insert(RENDERED.into(), k0s::digest(&serde_json::from_str(&template).unwrap()));
+    set.fact.template = template;
 }

@@ -4,14 +4,12 @@
 use api::records::IMAGE;
 use serde_json::Value;
 
-use crate::cluster::model::facts::{Seen, SetFact, main_container};
+use crate::cluster::model::facts::main_container;
 use crate::cluster::model::observed::Observed;
 
-/// A pod template with that record. The pods of `staying` get it only when they restart anyway (H-28).
-pub fn recorded(mut template: Value, staying: Option<&Seen<SetFact>>) -> Value {
-    if staying.is_none_or(|set| set.fact.template.contains(&format!("\"{IMAGE}\":"))) {
-        template["metadata"]["annotations"][IMAGE] = main_container(&template["spec"])["image"].clone();
-    }
+/// A pod template with that record.
+pub fn recorded(mut template: Value) -> Value {
+    template["metadata"]["annotations"][IMAGE] = main_container(&template["spec"])["image"].clone();
     template
 }
 
