@@ -200,6 +200,7 @@ impl Servers {
             ],
             usage: pki::Usage::Server,
             days: 1,
+            not_after: None,
             key: Some(pki::KeyKind::EcdsaP256),
         };
         let pair = ca.issue(&template, now())?;

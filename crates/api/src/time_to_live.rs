@@ -17,7 +17,6 @@ pub const DISPOSABLE: &str = "k0smotron.io/disposable";
 
 /// The label with which the API server refuses to delete an object, and the parts of a Cluster (H-120). Every value but
 /// `false` protects, so that a typo costs no data.
-#[doc(hidden)]
 pub const DELETION_PROTECTION: &str = "k0smotron.io/deletion-protection";
 
 /// What follows from the annotation.

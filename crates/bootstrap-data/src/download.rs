@@ -39,16 +39,6 @@ impl Downloader<'_> {
     }
 }
 
-/// [`Downloader::commands`] without expansion, for a directory that exists.
-pub fn download_commands(download: &Download) -> Vec<Command> {
-    transfer(download, false)
-}
-
-/// [`Downloader::once`] without expansion.
-pub fn download_once(download: &Download, dir: &str) -> Option<Command> {
-    Downloader { download, dir, expand: false }.once()
-}
-
 fn transfer(download: &Download, expand: bool) -> Vec<Command> {
     match download {
         Download::PreInstalled => Vec::new(),

@@ -21,7 +21,7 @@ pub mod windows;
 
 pub use butane::{Problem, clean_path, translate as translate_butane};
 pub use cloud_config::{RenderError, cloud_config};
-pub use download::{Downloader, download_commands, download_once};
+pub use download::Downloader;
 pub use ignition::{BOOTSTRAP_UNIT, IgnitionOptions, ignition};
 pub use jinja::{has_jinja_tags, is_template, tags_in_json, template_problem, uses_instance_data};
 pub use json::{from_json, to_json};

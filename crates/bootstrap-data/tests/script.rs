@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use bootstrap_data::{
-    Argv, Command, Phase, SENTINEL, ScriptOptions, Step, cloud_config, download_commands, download_once,
-    shell, with_bootstrap_script,
+    Argv, Command, Downloader, Phase, SENTINEL, ScriptOptions, Step, cloud_config, shell,
+    with_bootstrap_script,
 };
 use k0s::{Checksums, Download, NodeArgs, START_WORKER, install_worker};
 
@@ -121,7 +121,10 @@ fn c12_a_bootstrap_that_continues_downloads_k0s_only_if_that_has_not_succeeded()
     let steps = [
         // The real one would wait for the disks of all other tests.
         step(Phase::Guard, "sync() { :; }"),
-        Step { phase: Phase::Download, command: download_once(&download, &bin).unwrap() },
+        Step {
+            phase: Phase::Download,
+            command: Downloader { download: &download, dir: &bin, expand: false }.once().unwrap(),
+        },
         step(Phase::Start, &format!("test -e {fixed}")),
     ];
     assert!(run(&dir, &steps, false).1.starts_with("phase download failed"));
@@ -293,7 +296,10 @@ fn k0s_is_downloaded_again_for_another_bootstrap_or_if_it_is_gone() {
     let [release, bin, binary] =
         ["release", "it's bin", "it's bin/k0s"].map(|name| dir.join(name).display().to_string());
     let download = Download::Fetch { url: format!("file://{release}"), to: binary.clone() };
-    let download = Step { phase: Phase::Download, command: download_once(&download, &bin).unwrap() };
+    let download = Step {
+        phase: Phase::Download,
+        command: Downloader { download: &download, dir: &bin, expand: false }.once().unwrap(),
+    };
     let installed = |offered: &str, start: &str| {
         std::fs::write(&release, offered).unwrap();
         run(&dir, &[download.clone(), step(Phase::Start, start)], false);
@@ -315,7 +321,7 @@ fn c91_a_download_that_breaks_off_is_repeated_and_its_last_failure_counts() {
         // The install script itself arrives, and fails like the download in it.
         let attempt = format!("echo >>attempts; [ $(wc -l <attempts) -gt {failures} ] || (exit 18)");
         let curl = if download == &script { format!("echo '{attempt}'") } else { attempt };
-        let command = bootstrap_data::download_commands(download)[0].to_posix();
+        let command = download_commands(download)[0].to_posix();
         let text = format!("sleep() {{ :; }}; curl() {{ {curl}; }}; {command}");
         let status = std::process::Command::new("sh").args(["-c", &text]).current_dir(&dir).status().unwrap();
         assert_eq!(status.code(), Some(expected), "{text}");
@@ -337,4 +343,8 @@ fn any_user_reads_success_in_the_sentinel() {
     let content = std::fs::read_to_string(file).unwrap();
     std::fs::remove_dir_all(dir).unwrap();
     assert_eq!((&*content, modes), ("success\n", [0o755, 0o644]));
+}
+
+fn download_commands(download: &k0s::Download) -> Vec<Command> {
+    Downloader { download, dir: k0s::names::INSTALL_DIR, expand: false }.commands()
 }

@@ -78,18 +78,8 @@ struct ControlPlanes {
     wake: UnboundedSender<Key>,
 }
 
-/// Runs the controller until the context stops.
-pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usize) {
-    run_with_etcd_image(context, workloads, concurrency, api::defaults::ETCD_IMAGE.to_owned()).await;
-}
-
-/// The same with another image from which the Jobs of a restore take etcdutl.
-pub async fn run_with_etcd_image(
-    context: Context,
-    workloads: WorkloadClusters,
-    concurrency: usize,
-    etcd_image: String,
-) {
+/// Runs the controller until the context stops. The Jobs of a restore take etcdutl from `etcd_image`.
+pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usize, etcd_image: String) {
     let primary = context.primary::<K0sControlPlane>();
     let (wake, woken) = unbounded_channel();
     let (keys, triggers) = Keys::new(&context, Triggers::new());

@@ -127,13 +127,10 @@ async fn read_keys(
     let for_users = for_users(observed, plain.clone());
     let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
-    observed.keys = keys::check_only(
-        needed_keys(observed),
-        &endpoint::kubeconfig(observed, plain),
-        &secrets,
-        reconcile.now,
-    );
-    observed.tunnel.keys = for_users.map_or_default(|it| keys::check(&it, &secrets, reconcile.now));
+    observed.keys =
+        keys::check(needed_keys(observed), &endpoint::kubeconfig(observed, plain), &secrets, reconcile.now);
+    observed.tunnel.keys =
+        for_users.map_or_default(|it| keys::check(&keys::Purpose::ALL, &it, &secrets, reconcile.now));
     observed.secrets = secrets;
     Ok(())
 }

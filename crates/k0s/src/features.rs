@@ -7,21 +7,15 @@ use crate::Version;
 pub enum Feature {
     /// EtcdMember objects, and load balancing for control planes.
     EtcdMember,
-    /// `spec.api.onlyBindToAddress`. From here on `extensions.storage` is ignored.
-    OnlyBindToAddress,
     /// The name of an etcd member can be configured.
     EtcdMemberNamed,
     /// A member can reliably be removed from etcd through its EtcdMember object.
     EtcdMemberReliable,
-    /// Secrets of join tokens are read strictly. Also `--kubelet-root-dir`.
-    StrictTokenSecrets,
     /// The lifetime of CAs can be configured (`api.ca`, `storage.etcd.ca`). Also `--init-only`, and no telemetry by
     /// default.
     CaLifetime,
     /// A port in `api.externalAddress` and `konnectivity.externalAddress`.
     ExternalAddressWithPort,
-    /// The component `update-prober`.
-    UpdateProber,
     /// `rawArgs`, `primaryAddressFamily`, `--feature-gates`, and etcd 3.6.
     RawArgs,
     /// Workers of control planes behind an ingress.
@@ -30,14 +24,10 @@ pub enum Feature {
     KonnectivityAddress,
     /// Windows workers.
     WindowsWorkers,
-    /// `K0S_TOKEN` and `install --start`.
-    TokenFromEnvironment,
     /// k0s applies the CRDs of autopilot directly, not through its folder of manifests.
     AutopilotWithoutFiles,
     /// The same for Helm charts and their CRD.
     ChartsWithoutFiles,
-    /// New etcd members start as learners.
-    Learners,
     /// A controller that leaves etcd stops its own etcd first; see [`crate::LeaveLevel::L2`].
     LeaveStopsTarget,
     /// A controller that leaves etcd removes itself; see [`crate::LeaveLevel::L3`].
@@ -78,21 +68,18 @@ impl Feature {
     fn rows(self) -> &'static [Row] {
         match self {
             Self::EtcdMember | Self::AdmissionPolicies => &[(30, 0, 0)],
-            Self::OnlyBindToAddress => &[(31, 0, 0)],
             Self::EtcdMemberNamed => &[(31, 1, 0)],
             Self::EtcdMemberReliable => &[(31, 6, 0)],
-            Self::StrictTokenSecrets => &[(32, 0, 0)],
             Self::CaLifetime => &[(33, 0, 0)],
             Self::ExternalAddressWithPort => &[(31, 13, 0), (32, 10, 0), (33, 6, 0), (34, 0, 0)],
-            Self::UpdateProber => &[(32, 10, 0), (33, 6, 0), (34, 0, 0)],
             Self::RawArgs | Self::Etcd36 => &[(34, 0, 0)],
             Self::EtcdRepairsMembers => &[(32, 12, 1), (33, 8, 1)],
             Self::ChecksCgroupVersion => &[(35, 4, 0)],
             Self::IngressWorkers => &[(34, 1, 0)],
             Self::KonnectivityAddress | Self::AutopilotWithoutFiles => &[(35, 1, 0)],
             Self::WindowsWorkers => &[(34, 2, 0)],
-            Self::TokenFromEnvironment | Self::KubeletRefusesCgroupV1 => &[(35, 0, 0)],
-            Self::Learners | Self::LeaveRemovesItself => &[(35, 5, 0), (36, 1, 0)],
+            Self::KubeletRefusesCgroupV1 => &[(35, 0, 0)],
+            Self::LeaveRemovesItself => &[(35, 5, 0), (36, 1, 0)],
             Self::LeaveStopsTarget => &[(34, 4, 0), (35, 1, 0)],
             Self::Patches | Self::ChartsWithoutFiles | Self::Containerd2 | Self::ReliableNats => {
                 &[(36, 0, 0)]
@@ -142,25 +129,19 @@ mod tests {
     fn a_feature_exists_from_its_first_version_on() {
         let table = [
             (Feature::EtcdMember, "1.30.0", Some("1.29.9")),
-            (Feature::OnlyBindToAddress, "1.31.0", Some("1.30.9")),
             (Feature::EtcdMemberNamed, "1.31.1", Some("1.31.0")),
             (Feature::EtcdMemberReliable, "1.31.6", Some("1.31.5")),
-            (Feature::StrictTokenSecrets, "1.32.0", Some("1.31.99")),
             (Feature::CaLifetime, "1.33.0", Some("1.32.99")),
             (Feature::ExternalAddressWithPort, "1.31.13", Some("1.31.12")),
             (Feature::ExternalAddressWithPort, "1.32.10", Some("1.32.9")),
             (Feature::ExternalAddressWithPort, "1.33.6", Some("1.33.5")),
             (Feature::ExternalAddressWithPort, "1.34.0", None),
-            (Feature::UpdateProber, "1.32.10", Some("1.31.13")),
             (Feature::RawArgs, "1.34.0", Some("1.33.13")),
             (Feature::IngressWorkers, "1.34.1+k0s.0", Some("1.34.0")),
             (Feature::KonnectivityAddress, "1.35.1", Some("1.34.10")),
             (Feature::WindowsWorkers, "1.34.2+k0s.0", Some("1.34.1+k0s.3")),
-            (Feature::TokenFromEnvironment, "1.35.1", Some("1.34.10")),
             (Feature::AutopilotWithoutFiles, "1.35.1", Some("1.34.10")),
             (Feature::ChartsWithoutFiles, "1.36.1", Some("1.35.7")),
-            (Feature::Learners, "1.35.5", Some("1.35.4")),
-            (Feature::Learners, "1.36.1", Some("1.36.0")),
             (Feature::Patches, "1.36.1", Some("1.35.7")),
             (Feature::AnonymousProbes, "1.36.3+k0s.1", Some("1.36.3+k0s.0")),
             (Feature::AnonymousProbes, "1.36.4", Some("1.36.3-rc.0+k0s.1")),

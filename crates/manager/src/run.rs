@@ -278,7 +278,7 @@ fn start_with_core(
         context.spawn(time_to_live::run::<cluster_api::Cluster>(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::K0sControlPlane>();
         let (own, image) = (context.of_one_controller(), etcd_image(flags));
-        context.spawn(k0s_control_plane::run_with_etcd_image(own, workloads.clone(), concurrency, image));
+        context.spawn(k0s_control_plane::run(own, workloads.clone(), concurrency, image));
         let concurrency = flags.concurrency_of::<api::K0smotronControlPlane>();
         context.spawn(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
     }
@@ -304,12 +304,8 @@ fn start_with_core(
     if mode.bootstrap() || mode.infrastructure() {
         started += 1;
         let concurrency = flags.concurrency_of::<cluster_api::Machine>();
-        let options = node_link::Options { workloads: workloads.clone(), concurrency };
-        if mode.bootstrap() {
-            context.spawn(node_link::run_with_pools(context.of_one_controller(), options));
-        } else {
-            context.spawn(node_link::run(context.of_one_controller(), options));
-        }
+        let options = node_link::Options { workloads: workloads.clone(), concurrency, links_pools: mode.bootstrap() };
+        context.spawn(node_link::run(context.of_one_controller(), options));
     }
     if mode.infrastructure() {
         started += 5;

@@ -105,13 +105,15 @@ pub struct Remediation {
     pub retries: u32,
 }
 
-/// Somebody else wants a Machine to be replaced.
+/// Who wants a Machine to be replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mark {
     /// A user.
     Forced,
     /// A MachineHealthCheck, since this time.
     Failed(Timestamp),
+    /// The control plane, because the provider has refused the Machine a host until this time.
+    WithoutHost(Timestamp),
 }
 
 /// Where controllers keep the data of their cluster.

@@ -26,6 +26,8 @@ pub enum Trouble {
     Lost,
     /// It has failed its health check.
     HealthCheck,
+    /// Its provider has given it no host.
+    WithoutHost,
 }
 
 /// Keeps the time of a failure on the Machine, so that a restart of the manager does not begin the wait again. An outage
@@ -81,6 +83,7 @@ pub fn trouble(facts: &Facts, machine: &MachineFact, one: Option<&Controller>) -
         }
         _ if is_lost => Some(Trouble::Lost),
         Some(Mark::Failed(_)) => Some(Trouble::HealthCheck),
+        Some(Mark::WithoutHost(_)) => Some(Trouble::WithoutHost),
         None => None,
     }
 }
@@ -128,7 +131,7 @@ fn may_go(members: &Members, one: &Controller, replicas: usize) -> Result<(), Ca
 fn retries(facts: &Facts, machine: &MachineFact) -> Result<u32, Cause> {
     let marked = match machine.mark {
         Some(Mark::Forced) => return Ok(0),
-        Some(Mark::Failed(at)) => Some(at),
+        Some(Mark::Failed(at) | Mark::WithoutHost(at)) => Some(at),
         None => None,
     };
     let failed = marked.into_iter().chain(machine.unhealthy_since).min().unwrap_or(machine.created);

@@ -34,16 +34,6 @@ impl CaKind {
             Self::Nats => "nats-ca",
         }
     }
-
-    /// The end of the Secret's name: `<cluster>-<suffix>`.
-    pub fn secret_suffix(self) -> &'static str {
-        match self {
-            Self::Cluster => "ca",
-            Self::FrontProxy => "proxy",
-            Self::Etcd => "etcd",
-            Self::Nats => "nats",
-        }
-    }
 }
 
 /// Generates a self-signed CA. With path length 0 it cannot sign further CAs.

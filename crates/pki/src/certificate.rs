@@ -67,6 +67,8 @@ pub struct CertificateTemplate {
     pub usage: Usage,
     /// How many days it is valid.
     pub days: u32,
+    /// When it expires at the latest.
+    pub not_after: Option<Timestamp>,
     /// The type of its key; `None`: that of [`Ca::issued_key_kind`].
     pub key: Option<KeyKind>,
 }
@@ -76,16 +78,6 @@ impl Ca {
     ///
     /// The certificate expires with the CA at the latest, because nobody would accept it after that.
     pub fn issue(&self, template: &CertificateTemplate, now: Timestamp) -> Result<PemPair, PkiError> {
-        self.issue_until(template, now, Timestamp::MAX)
-    }
-
-    /// The same for a certificate that expires at `end` at the latest.
-    pub fn issue_until(
-        &self,
-        template: &CertificateTemplate,
-        now: Timestamp,
-        end: Timestamp,
-    ) -> Result<PemPair, PkiError> {
         let Some(ca_key) = self.key() else {
             return Err(PkiError::SigningKeyMissing {
                 subject: self.subject().to_owned(),
@@ -100,7 +92,8 @@ impl Ca {
         }
         let refused = |why| PkiError::crypto("sign a certificate", why);
         let issuer = Issuer::new(self.issuer_params()?, ca_key);
-        let params = params(template, now, self.not_after().min(end))?;
+        let params =
+            params(template, now, self.not_after().min(template.not_after.unwrap_or(Timestamp::MAX)))?;
         let (pair, pem) = key::generate(template.key.unwrap_or(self.issued_key_kind()))?;
         let draft = params.signed_by(&pair, &issuer).map_err(refused)?;
         let subject = names::subject(&template.organizations, &template.common_name);

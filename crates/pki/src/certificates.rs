@@ -41,6 +41,7 @@ pub fn etcd_certificate(purpose: &str, names: &EtcdNames<'_>) -> CertificateTemp
         sans: names.sans(),
         usage: Usage::ClientAndServer,
         days: VALID_DAYS,
+        not_after: None,
         key: None,
     }
 }
@@ -59,6 +60,7 @@ pub fn nats_peer(domain: &str) -> CertificateTemplate {
         sans,
         usage: Usage::ClientAndServer,
         days: crate::ca::CA_DAYS,
+        not_after: None,
         ..client("nats", &[])
     }
 }
@@ -88,6 +90,7 @@ pub fn ingress_haproxy(domain: &str, kubernetes_service: IpAddr) -> CertificateT
         // Its key is in the workload cluster, and must not be a credential there.
         usage: Usage::Server,
         days: VALID_DAYS,
+        not_after: None,
         key: None,
     }
 }
@@ -100,6 +103,7 @@ pub fn cluster_admin(user: &str, groups: &[String], days: u32) -> CertificateTem
         sans: Vec::new(),
         usage: Usage::Client,
         days,
+        not_after: None,
         key: Some(KeyKind::EcdsaP256),
     }
 }
@@ -111,6 +115,7 @@ fn client(common_name: &str, organizations: &[&str]) -> CertificateTemplate {
         sans: Vec::new(),
         usage: Usage::Client,
         days: VALID_DAYS,
+        not_after: None,
         key: None,
     }
 }

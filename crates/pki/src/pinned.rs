@@ -16,6 +16,7 @@ pub fn generate_pinned(name: &str, usage: Usage, now: Timestamp) -> Result<PemPa
         sans: vec![San::Dns(name.to_owned())],
         usage,
         days: ca::CA_DAYS,
+        not_after: None,
         key: None,
     };
     let mut params = certificate::params(&template, now, Timestamp::MAX)?;

@@ -18,7 +18,7 @@ pub fn seal(
         Extension { keyring: Hidden::new(keyring), rotation, snapshot: origin(name, draft) }
     });
     draft.format = format_of(extension.as_ref());
-    identities.seal_extended(keys, extension.as_ref(), &draft.sha256)
+    identities.seal(keys, extension.as_ref(), &draft.sha256)
 }
 
 /// Opens `sealedKeys` of the Snapshot `name`.

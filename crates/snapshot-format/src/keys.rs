@@ -200,18 +200,9 @@ impl Identities {
         Hidden::new(text.map_err(|_| Failure::new(Cause::Unexpected, "cannot encode a key"))?).try_into()
     }
 
-    /// The value of `sealedKeys` for the file with this checksum. It is different each time.
-    pub fn seal(&self, keys: &Keys, sha256: &str) -> Result<String, Failure> {
-        self.seal_extended(keys, None, sha256)
-    }
-
-    /// The same, in format 2 if there is an extension.
-    pub fn seal_extended(
-        &self,
-        keys: &Keys,
-        extension: Option<&Extension>,
-        sha256: &str,
-    ) -> Result<String, Failure> {
+    /// The value of `sealedKeys` for the file with this checksum, in format 2 if there is an extension. It is different
+    /// each time.
+    pub fn seal(&self, keys: &Keys, extension: Option<&Extension>, sha256: &str) -> Result<String, Failure> {
         let (format, mac) = (extension.map_or(FORMAT, |_| EXTENDED), self.first.mac(keys, extension, sha256));
         let sealed = encryptor(&[self.recipient()])?.wrap_output(Vec::new()).and_then(|mut output| {
             serde_json::to_writer(

@@ -36,8 +36,8 @@ fn url(store: &Store, path: &str) -> String {
 fn the_first_identity_seals_and_all_open() {
     let (old, new, keys) = (identity(), identity(), keys());
     let both = parse(&format!("{new}\n{old}"));
-    assert_eq!(both.open(&parse(&old).seal(&keys, "a").unwrap(), "a").unwrap(), keys);
-    let sealed = both.seal(&keys, "a").unwrap();
+    assert_eq!(both.open(&parse(&old).seal(&keys, None, "a").unwrap(), "a").unwrap(), keys);
+    let sealed = both.seal(&keys, None, "a").unwrap();
     assert_eq!(parse(&new).open(&sealed, "a").unwrap(), keys);
     assert_eq!(parse(&old).open(&sealed, "a").unwrap_err().cause, Cause::WrongKey);
 }
@@ -70,7 +70,7 @@ fn a_post_quantum_identity_gets_file_keys_of_its_type() {
     let keys = Keys { file: identities.file_key("a").unwrap(), ..keys() };
     assert!(keys.file.recipient().starts_with("age1pq1"));
     assert!(encryptor(&[keys.file.recipient().into(), identities.recipient()]).is_ok());
-    assert_eq!(identities.open(&identities.seal(&keys, "a").unwrap(), "a").unwrap(), keys);
+    assert_eq!(identities.open(&identities.seal(&keys, None, "a").unwrap(), "a").unwrap(), keys);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn a_later_format_is_not_taken_for_damage() {
 fn the_recipient_is_not_enough_to_forge_a_snapshot() {
     let identity = age::pq::Identity::generate();
     let identities = parse(identity.to_string().expose_secret());
-    let sealed = identities.seal(&keys(), "a").unwrap();
+    let sealed = identities.seal(&keys(), None, "a").unwrap();
     assert_eq!(identities.open(&sealed, "b").unwrap_err().cause, Cause::Damaged);
     let plain = age::decrypt(&identity, &BASE64_STANDARD.decode(sealed).unwrap()).unwrap();
     let plain = String::from_utf8(plain).unwrap();
@@ -110,7 +110,7 @@ fn format_2_can_be_neither_changed_nor_downgraded() {
     let snapshot = Origin { name, taken_at, data_id, etcd_prefix };
     let extension = Extension { keyring: Hidden::new(keyring), rotation, snapshot };
     assert!(!format!("{extension:?}").contains("<keyring>"));
-    let sealed = identities.seal_extended(&keys(), Some(&extension), "a").unwrap();
+    let sealed = identities.seal(&keys(), Some(&extension), "a").unwrap();
     assert_eq!(identities.open(&sealed, "a").unwrap_err().cause, Cause::UnknownFormat);
     let plain = age::decrypt(&identity, &BASE64_STANDARD.decode(sealed).unwrap()).unwrap();
     let plain = String::from_utf8(plain).unwrap();
@@ -172,7 +172,7 @@ proptest! {
     #[test]
     fn changed_sealed_keys_never_open(at: prop::sample::Index, change in 1..=255_u8) {
         let identities = parse(&identity());
-        let mut bytes = BASE64_STANDARD.decode(identities.seal(&keys(), "a").unwrap()).unwrap();
+        let mut bytes = BASE64_STANDARD.decode(identities.seal(&keys(), None, "a").unwrap()).unwrap();
         *at.get_mut(&mut bytes) ^= change;
         prop_assert!(identities.open(&BASE64_STANDARD.encode(bytes), "a").is_err());
     }

@@ -56,11 +56,10 @@ fn hosts(machine: &Machine) -> impl Iterator<Item = String> {
 
 /// The certificate of one Job.
 pub fn client(ca: &Pair, now: Timestamp) -> Result<PemPair, PkiError> {
-    let template =
-        CertificateTemplate { common_name: "k0smotron-snapshot".to_owned(), ..pki::operator_etcd_client() };
-    Ca::parse(ca.public.as_bytes(), Some(ca.private.expose().as_bytes()))?.issue_until(
-        &template,
-        now,
-        now + LIFETIME,
-    )
+    let template = CertificateTemplate {
+        common_name: "k0smotron-snapshot".to_owned(),
+        not_after: Some(now + LIFETIME),
+        ..pki::operator_etcd_client()
+    };
+    Ca::parse(ca.public.as_bytes(), Some(ca.private.expose().as_bytes()))?.issue(&template, now)
 }

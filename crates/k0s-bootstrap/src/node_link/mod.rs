@@ -38,6 +38,8 @@ pub struct Options {
     pub workloads: WorkloadClusters,
     /// Reconciles at the same time.
     pub concurrency: usize,
+    /// The Machines of MachinePools are linked too. Only the bootstrap provider may watch those.
+    pub links_pools: bool,
 }
 
 /// The controller.
@@ -93,17 +95,8 @@ impl Controller for NodeLink {
 
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, options: Options) {
-    start(context, options, None).await;
-}
-
-/// The same, also for the Machines of MachinePools. Only the bootstrap provider has the permission to watch those.
-pub async fn run_with_pools(context: Context, options: Options) {
-    let pools = context.typed("");
-    start(context, options, Some(pools)).await;
-}
-
-async fn start(context: Context, options: Options, pools: Option<Cache<MachinePool>>) {
-    let Options { workloads, concurrency } = options;
+    let Options { workloads, concurrency, links_pools } = options;
+    let pools: Option<Cache<MachinePool>> = links_pools.then(|| context.typed(""));
     let machines: Cache<Machine> = context.typed("");
     let clusters: Cache<Cluster> = context.typed("");
     let secrets = workload::secrets(&context);

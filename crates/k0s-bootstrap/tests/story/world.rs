@@ -74,8 +74,8 @@ impl World {
         };
         context.spawn(k0s_bootstrap::worker::run(context.clone(), options.clone()));
         context.spawn(k0s_bootstrap::controller::run(context.clone(), options));
-        let link = k0s_bootstrap::node_link::Options { workloads, concurrency: 5 };
-        context.spawn(k0s_bootstrap::node_link::run_with_pools(context.clone(), link));
+        let link = k0s_bootstrap::node_link::Options { workloads, concurrency: 5, links_pools: true };
+        context.spawn(k0s_bootstrap::node_link::run(context.clone(), link));
         Process(context)
     }
 

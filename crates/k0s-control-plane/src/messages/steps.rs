@@ -148,9 +148,7 @@ pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
         Trouble::Lost => {
             "it has been down for longer than spec.remediation.lostNodeTimeoutSeconds".to_owned()
         }
-        Trouble::HealthCheck if observed.machine(name).is_some_and(|it| it.mark().is_none()) => {
-            "its provider has failed to create a host".to_owned()
-        }
+        Trouble::WithoutHost => "its provider has failed to create a host".to_owned(),
         Trouble::HealthCheck => {
             let check =
                 observed.machine(name).and_then(|it| find(it.object.conditions(), HEALTH_CHECK_SUCCEEDED));

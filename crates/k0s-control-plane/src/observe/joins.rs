@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use cluster_api::names::ca_secret;
 use k0s::PeerFact;
 use membership::{Members, Storage};
-use pki::{Ca, CaKind};
+use pki::Ca;
 use reconcile::Key;
 use workload::Reach;
 
@@ -103,7 +103,7 @@ pub async fn lists<'a>(
     if hosts.is_empty() {
         return Vec::new();
     }
-    let secret = ca_secret(observed.cluster_name(), CaKind::Etcd.secret_suffix());
+    let secret = ca_secret(observed.cluster_name(), "etcd");
     let ca = workload::keys::read_ca(&controller.client, observed.namespace(), &secret).await;
     let Some(ca) = ca.ok().and_then(|(certificate, key)| Ca::parse(&certificate, key.as_deref()).ok()) else {
         return Vec::new();

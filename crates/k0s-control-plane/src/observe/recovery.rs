@@ -42,7 +42,7 @@ pub async fn observe(
     if let Some(cluster) = &observed.cluster {
         let as_if_new =
             keys::Wanted { in_use: false, ..crate::rules::objects::wanted_keys(observed, cluster) };
-        let action = keys::check(&as_if_new, &observed.secrets, observed.now).action;
+        let action = keys::check(&keys::Purpose::ALL, &as_if_new, &observed.secrets, observed.now).action;
         facts.lacks_keys = matches!(action, Some(keys::Action::GenerateCas(_)));
     }
     let source = snapshots.open_keys(observed.namespace(), &run.snapshot).await?;

@@ -193,7 +193,7 @@ impl Observed {
             unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),
             mark: machine
                 .mark()
-                .or(hosts::given_up_at(self, machine).filter(|at| *at <= self.now).map(Mark::Failed)),
+                .or(hosts::given_up_at(self, machine).filter(|at| *at <= self.now).map(Mark::WithoutHost)),
             skip_remediation: machine.has(ANNOTATION_SKIP_REMEDIATION),
             replaces: annotations::remediation(object.annotations(), ANNOTATION_REMEDIATION_FOR),
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),

@@ -110,7 +110,7 @@ async fn store_snapshot(objects: &Objects) -> Result<()> {
         "format": 1, "s3": {"bucket": "backups", "endpoint": "http://127.0.0.1:1", "secretName": "store"},
         "encryptionSecretName": "store", "path": "s.age", "sha256": "a".repeat(64), "size": 1, "storage": "etcd",
         "version": "v1.36.3+k0s.0", "dataID": "d",
-        "sealedKeys": identities.seal(&Keys { file: FileKey::generate(), cluster }, &"a".repeat(64))?,
+        "sealedKeys": identities.seal(&Keys { file: FileKey::generate(), cluster }, None, &"a".repeat(64))?,
     });
     objects.apply("Snapshot", "s", json!({"spec": {"clusterName": "c", "stored": stored}})).await.map(drop)
 }

@@ -125,7 +125,12 @@ impl<'a> World<'a> {
             Context::new(client, scope, Metrics::default(), CancellationToken::new(), Duration::ZERO);
         context.set_job_image("manager");
         context.watch_clusters();
-        context.spawn(k0s_control_plane::run(context.clone(), WorkloadClusters::new(&context, false), 2));
+        context.spawn(k0s_control_plane::run(
+            context.clone(),
+            WorkloadClusters::new(&context, false),
+            2,
+            api::defaults::ETCD_IMAGE.to_owned(),
+        ));
         self.manager = Some(context);
         self.starts += 1;
         Ok(())

@@ -55,7 +55,7 @@ pub(super) async fn act(
     action: &Action,
 ) -> anyhow::Result<bool> {
     // A deletion does this too, and needs no valid spec.
-    if *action == Action::KEEP_CAS {
+    if *action == Action::KeepCas {
         return kept_cas::keep(hosted, reconcile, seen).await;
     }
     let situation = Situation::of(seen)
@@ -63,6 +63,7 @@ pub(super) async fn act(
     let wanted = &situation.wanted;
     let actor = Actor { hosted, reconcile, seen, wanted, situation: &situation };
     match action {
+        Action::KeepCas => kept_cas::keep(hosted, reconcile, seen).await,
         Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
         Action::WriteConfig(name) => actor.write_config(name).await,
         Action::WriteWorkerProxy => actor.write_worker_proxy().await,

@@ -8,12 +8,10 @@
 pub mod act;
 mod clients;
 pub mod decide;
-#[doc(hidden)] // for the benchmark of decisions
 pub mod model;
 pub mod objects;
 pub mod observe;
 pub mod plan;
-#[doc(hidden)] // for the same
 pub mod rules;
 pub mod situation;
 pub mod status;

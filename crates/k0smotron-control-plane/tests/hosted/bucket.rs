@@ -92,7 +92,7 @@ async fn store(world: &World, etcds: Option<&Etcds>, name: &str) -> Result<()> {
         "format": 1, "s3": s3(), "encryptionSecretName": "key", "path": format!("{name}.age"), "sha256": id, "size": 1,
         "storage": if etcds.is_some() { "etcd" } else { "sqlite" }, "etcdPrefix": etcds.map(|_| "one"),
         "version": "v1.36.3+k0s.2", "dataID": world.namespace(), "endpoint": FORMER_ENDPOINT,
-        "sealedKeys": identities.seal(&Keys { file: FileKey::generate(), cluster }, &id)?,
+        "sealedKeys": identities.seal(&Keys { file: FileKey::generate(), cluster }, None, &id)?,
     }}});
     world.api::<Snapshot>().patch(name, &PatchParams::default(), &Patch::Merge(stored)).await?;
     Ok(())

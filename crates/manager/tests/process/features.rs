@@ -175,7 +175,12 @@ fn start_the_rest((context, workloads): &(Context, WorkloadClusters)) {
     let operator = cluster::Operator::default();
     context.spawn(cluster::run(own(), cluster::Options { operator, workloads: workloads(), concurrency }));
     context.spawn(control_plane::run(own(), concurrency));
-    context.spawn(k0s_control_plane::run(own(), workloads(), concurrency));
+    context.spawn(k0s_control_plane::run(
+        own(),
+        workloads(),
+        concurrency,
+        api::defaults::ETCD_IMAGE.to_owned(),
+    ));
     context.spawn(time_to_live::run::<api::HostedCluster>(own(), concurrency));
     context.spawn(time_to_live::run::<cluster_api::Cluster>(own(), concurrency));
     let options =

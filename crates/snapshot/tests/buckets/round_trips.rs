@@ -85,8 +85,10 @@ fn an_etcd_that_had_reached_its_quota_returns_as_one_that_accepts_writes() -> Re
 /// Runs the commands of the manual.
 fn opens_only_with_age(world: &World) -> Result<()> {
     let keys = Keys { file: world.key.clone(), cluster: BTreeMap::new() };
-    let manifest =
-        format!("spec:\n  stored:\n    sealedKeys: {}\n", world.identities.seal(&keys, &"a".repeat(64))?);
+    let manifest = format!(
+        "spec:\n  stored:\n    sealedKeys: {}\n",
+        world.identities.seal(&keys, None, &"a".repeat(64))?
+    );
     world.run(&Work::StoreManifest { path: PATH, manifest: &manifest })??;
     assert_eq!(world.s3.list(world.bucket)?, [PATH, &manifest_path(PATH)]);
     for (path, name) in [(PATH, "snapshot.age"), (&manifest_path(PATH), "snapshot.yaml")] {

@@ -33,7 +33,7 @@ pub use owners::{mend_kubeconfigs, take_back_cas};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 #[cfg(feature = "snapshots")]
 pub use sealed::{conflict, other_keys, sealed_digest, sealed_pair};
-pub use verdict::{Action, KeyFacts, Verdict, check, check_only};
+pub use verdict::{Action, KeyFacts, Verdict, check};
 pub use wanted::{Route, Wanted};
 
 /// Reads and writes the Secrets for the control planes of one controller.

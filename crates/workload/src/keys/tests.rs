@@ -49,7 +49,7 @@ fn action(now: Timestamp, change: fn(&mut Wanted, &mut ObjectMeta, &mut SecretFa
     let (mut wanted, mut facts) = settled();
     let (meta, fact) = facts.0.get_mut("c-kubeconfig").unwrap();
     change(&mut wanted, meta, fact);
-    check(&wanted, &facts, now).action
+    check(&Purpose::ALL, &wanted, &facts, now).action
 }
 
 #[test]
@@ -58,12 +58,12 @@ fn nothing_is_due_until_half_of_the_kubeconfigs_year_has_passed() {
     let (meta, kubeconfig) = &facts.0["c-kubeconfig"];
     assert_eq!(cluster_api::cluster_name_label(meta), Some("c"));
     assert_eq!(kubeconfig.server.as_deref(), Some("https://[fd00::1]:6443"));
-    let verdict = check(&wanted, &facts, NOW);
+    let verdict = check(&Purpose::ALL, &wanted, &facts, NOW);
     let timer = verdict.timer.unwrap();
     assert_eq!(verdict, Verdict { available: true, timer: Some(timer), ..Verdict::default() });
     assert!((after(182)..after(183)).contains(&timer));
     assert_eq!(
-        check(&wanted, &facts, timer).action,
+        check(&Purpose::ALL, &wanted, &facts, timer).action,
         Some(Action::WriteKubeconfig(wanted.kubeconfig_secrets()))
     );
 }
@@ -72,15 +72,15 @@ fn nothing_is_due_until_half_of_the_kubeconfigs_year_has_passed() {
 fn h9_a_missing_ca_is_generated_only_before_the_cas_are_in_use() {
     let (mut wanted, mut facts) = settled();
     facts.0.remove("c-etcd");
-    let lost = check(&wanted, &facts, NOW);
+    let lost = check(&Purpose::ALL, &wanted, &facts, NOW);
     assert_eq!((lost.available, lost.action), (false, None));
     assert!(lost.problem.unwrap().starts_with("Secret c-etcd is missing; restore it"));
     assert_eq!(
-        check(&wanted, &facts, after(200)).action,
+        check(&Purpose::ALL, &wanted, &facts, after(200)).action,
         Some(Action::WriteKubeconfig(wanted.kubeconfig_secrets()))
     );
     wanted.in_use = false;
-    let new = check(&wanted, &facts, NOW);
+    let new = check(&Purpose::ALL, &wanted, &facts, NOW);
     assert_eq!((new.available, new.action), (false, Some(Action::GenerateCas(vec![Purpose::Etcd]))));
 }
 
@@ -89,9 +89,9 @@ fn a_ca_of_the_user_needs_no_label_but_its_key() {
     let (mut wanted, mut facts) = settled();
     wanted.in_use = false;
     facts.0.get_mut("c-ca").unwrap().0 = ObjectMeta::default();
-    assert!(check(&wanted, &facts, NOW).available);
+    assert!(check(&Purpose::ALL, &wanted, &facts, NOW).available);
     facts.0.get_mut("c-ca").unwrap().1.digests = reconcile::Pairs::default();
-    let verdict = check(&wanted, &facts, after(200));
+    let verdict = check(&Purpose::ALL, &wanted, &facts, after(200));
     assert_eq!((verdict.available, verdict.action), (false, None));
 }
 
@@ -99,7 +99,7 @@ fn a_ca_of_the_user_needs_no_label_but_its_key() {
 fn a_new_cluster_does_not_use_the_cas_of_a_deleted_control_plane() {
     let (mut wanted, facts) = settled();
     (wanted.in_use, wanted.owner.uid) = (false, "new".into());
-    let verdict = check(&wanted, &facts, NOW);
+    let verdict = check(&Purpose::ALL, &wanted, &facts, NOW);
     assert_eq!((verdict.available, verdict.action), (false, None));
 }
 

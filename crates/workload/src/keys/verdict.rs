@@ -46,13 +46,8 @@ impl Verdict {
     }
 }
 
-/// Checks the Secrets. A problem with another CA does not keep the kubeconfig from being renewed.
-pub fn check(wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
-    check_only(&Purpose::ALL, wanted, facts, now)
-}
-
-/// The same for a cluster that has only these CAs.
-pub fn check_only(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
+/// Checks the Secrets of a cluster that has these CAs. A problem with another CA does not keep the kubeconfig from being renewed.
+pub fn check(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
     let mut verdict = Verdict::default();
     let (mut missing, mut cluster_ca) = (Vec::new(), None);
     for &purpose in purposes {

@@ -39,6 +39,7 @@ impl FaultyManager {
                     context.clone(),
                     WorkloadClusters::new(&context, false),
                     2,
+                    api::defaults::ETCD_IMAGE.to_owned(),
                 ));
                 kills += usize::from(stopped.run_until_cancelled(faults.until_cut()).await.is_some());
                 context.stop().cancel();

@@ -9,13 +9,15 @@ use crate::cluster::rules::recovery::phases::WantedJob;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Generate CAs and issue certificates of etcd, each into its Secret. The CAs of reused data are taken from the copy
-    /// that stayed with it. With both lists empty, bring that copy up to date.
+    /// that stayed with it.
     MakeKeys {
         /// The CAs that are missing.
         cas: Vec<CertificateType>,
         /// The certificates that are missing or must be renewed.
         certificates: Vec<EtcdCertificate>,
     },
+    /// Update the copy of the CAs that stays with kept data.
+    KeepCas,
     /// Write a revision of the k0s configuration into the Secret of this name.
     WriteConfig(String),
     /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
@@ -66,10 +68,4 @@ pub enum Action {
     PrepareConversion(String),
     /// Delete its CronJob that defragments etcd.
     EndCronJob,
-}
-
-impl Action {
-    /// Updates the copy of the CAs. It has no variant of its own, because other crates may match all variants.
-    pub(in crate::cluster) const KEEP_CAS: Self =
-        Self::MakeKeys { cas: Vec::new(), certificates: Vec::new() };
 }

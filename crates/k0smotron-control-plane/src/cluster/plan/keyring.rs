@@ -83,7 +83,7 @@ pub(super) fn keep_cas(seen: &Observed) -> Option<Effect<Action>> {
     if due.is_empty() {
         return kept_cas::copy(seen).map(|copy| remove::<Secret>(seen, &copy.name, &copy.uid));
     }
-    Some(Effect::Act(Action::KEEP_CAS))
+    Some(Effect::Act(Action::KeepCas))
 }
 
 pub(super) fn cas_kept(seen: &Observed) -> Option<Event> {

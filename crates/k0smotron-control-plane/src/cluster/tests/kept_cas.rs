@@ -22,7 +22,7 @@ const KEEPS_ALL: &str = "keep [Ca, Proxy, Sa, Etcd]";
 fn steps(seen: &Observed) -> Vec<String> {
     let plan = plan(seen);
     let acts = plan.all_effects().filter_map(|effect| match effect {
-        Effect::Act(action) if *action == Action::KEEP_CAS => Some(format!("keep {:?}", due(seen).unwrap())),
+        Effect::Act(Action::KeepCas) => Some(format!("keep {:?}", due(seen).unwrap())),
         Effect::Act(Action::MakeKeys { cas, .. }) => {
             let (reused, new): (Vec<&_>, Vec<&_>) = cas.iter().partition(|ca| is_reused(seen, **ca));
             Some(format!("reuse {reused:?}, generate {new:?}"))

@@ -124,7 +124,7 @@ impl World {
             host_gone: machine.host_gone,
             host_stops: false,
             unhealthy_since: machine.unhealthy_since.map(time),
-            mark: machine.mark.or(self.gives_up(node).then_some(Mark::Failed(time(self.now)))),
+            mark: machine.mark.or(self.gives_up(node).then_some(Mark::WithoutHost(time(self.now)))),
             skip_remediation: false,
             replaces: machine.replaces,
             delete_first: false,

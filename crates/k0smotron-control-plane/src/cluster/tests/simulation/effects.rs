@@ -213,7 +213,7 @@ impl World {
         let situation = || Situation::of(seen).unwrap();
         let ca = |name: &str| seen.secret(name).unwrap().fact.certificate.as_deref().unwrap();
         match action {
-            _ if *action == Action::KEEP_CAS => self.copy_cas(seen),
+            Action::KeepCas => self.copy_cas(seen),
             // One at a time, as if the manager were killed after each.
             Action::MakeKeys { cas, .. } if !cas.is_empty() => self.make_ca(cas[0], seen),
             Action::MakeKeys { certificates, .. } => {
