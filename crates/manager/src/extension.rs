@@ -89,7 +89,7 @@ async fn serve(flags: &Flags) -> anyhow::Result<()> {
     flags.proxy.apply()?;
     let metrics = Metrics::new();
     let client = reconcile::client(
-        crate::connection::config(flags.kubeconfig.as_deref()).await?,
+        crate::connection::config(flags.kubeconfig.as_deref())?,
         &metrics,
         &Fence::default(),
     )?;

@@ -74,7 +74,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     if let Some(sts) = flags.sts.sts()? {
         snapshot_access::use_sts(sts);
     }
-    let config = crate::connection::config(flags.kubeconfig.as_deref()).await?;
+    let config = crate::connection::config(flags.kubeconfig.as_deref())?;
     let client = reconcile::client(config.clone(), &metrics, &fence)?;
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };

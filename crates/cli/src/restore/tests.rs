@@ -12,7 +12,7 @@ fn state(text: &str) -> Value {
     let message = words.get(2).map_or_default(|it| format!("set {REINITIALIZE}={it}"));
     json!({
         "metadata": {"generation": 2, "annotations": {REINITIALIZE: words.get(3)}}, "spec": {"restore": {"snapshot": "s"}},
-        "status": {"conditions": [
+        "status": {"restore": {"observedGeneration": 2, "confirmation": words.get(2)}, "conditions": [
             {"type": "Restoring", "status": words[0], "reason": words[1], "message": message, "observedGeneration": 2},
         ]},
     })
@@ -108,14 +108,7 @@ fn only_the_named_volumes_are_deleted_and_only_once() {
         claims
             .map(|(name, uid)| asked::is_in_the_way(state, &json!({"metadata": {"name": name, "uid": uid}})))
     };
-    // All that an older manager says.
-    state["status"]["conditions"][0]["message"] = json!(format!(
-        "save what you need and run: kubectl delete pvc -n kmc-prod data-kmc-a-0; to restore, set {REINITIALIZE}=a1"
-    ));
-    assert_eq!(
-        (chosen(&state), asked::confirmation(&state, false)),
-        ([true, true, false, false], Some("a1"))
-    );
+    assert_eq!(chosen(&state), [false; 4]);
     state["status"]["restore"] = json!(api::restore::RestoreStatus {
         observed_generation: Some(2),
         confirmation: Some("a2".into()),

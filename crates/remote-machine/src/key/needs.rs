@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use api::RemoteMachine;
-use api::reasons::remote_machine::{deleting, keys_usable};
+use api::reasons::remote_machine::keys_usable;
 use api::remote_machine::{CleanUpPolicy, RemoteMachineSpec};
 use kube::ResourceExt as _;
 use reconcile::{Controller as _, Effect, ObjectId, part_of};
 use serde_json::json;
 
 use super::{HeldSecret, Keys};
-use crate::failure::Reason;
 use crate::hop::Hop;
 use crate::machine::touched_host;
 use crate::names::{FINALIZER, KEY_IN_USE};
@@ -28,14 +27,8 @@ pub(crate) fn needed_by(remote: &RemoteMachine) -> BTreeSet<String> {
 
 /// Whether its clean-up fails because of what the Secrets contain.
 pub(super) fn is_locked_out(remote: &RemoteMachine) -> bool {
-    let find =
-        |type_: &str| remote.status.iter().flat_map(|status| &status.conditions).find(|it| it.type_ == type_);
-    if let Some(usable) = find(keys_usable::TYPE) {
-        return usable.status == "False";
-    }
-    // The status of an older manager has the cause only in this message.
-    find(deleting::TYPE)
-        .is_some_and(|it| Reason::OF_KEYS.iter().any(|why| it.message.starts_with(why.name())))
+    let mut conditions = remote.status.iter().flat_map(|status| &status.conditions);
+    conditions.any(|it| it.type_ == keys_usable::TYPE && it.status == "False")
 }
 
 /// An apply, so that RemoteMachines with the same key do not conflict.
@@ -51,15 +44,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn r35_a_message_decides_only_in_the_status_of_an_older_manager() {
+    fn r35_only_the_condition_keys_usable_decides() {
         let condition = |type_: &str, status: &str, message: &str| json!({"type": type_, "status": status, "reason": "R", "message": message, "lastTransitionTime": "2026-01-01T00:00:00Z"});
         for (usable, message, expected) in [
             (Some("False"), "reworded", true),
             (Some("True"), "AuthFailed: x", false),
-            (None, "AuthFailed: x", true),
-            (None, "Timeout: x", false),
+            (None, "AuthFailed: x", false),
         ] {
-            let mut conditions = vec![condition(deleting::TYPE, "True", message)];
+            let mut conditions = vec![condition("Deleting", "True", message)];
             conditions.extend(usable.map(|status| condition(keys_usable::TYPE, status, "")));
             let remote = json!({"metadata": {}, "spec": {}, "status": {"conditions": conditions}});
             assert_eq!(
