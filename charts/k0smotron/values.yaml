@@ -77,9 +77,6 @@ watchFilter: ""
 # Handle only these namespaces. The rights of the manager stay the same.
 namespaces: []
 logLevel: ""
-# copy: generated objects get the labels app.kubernetes.io/instance and managed-by of their Cluster. Read
-# docs/generated-objects.md first, because a deployment tool may then delete them.
-instanceLabels: omit
 webhooks:
   # self: the manager makes its own certificate. files: it uses the Secret k0smotron-webhook-server-cert.
   certs: self

@@ -43,7 +43,6 @@
       "watch-filter" $values.watchFilter
       "namespace" (join "," $values.namespaces)
       "log-level" $values.logLevel
-      "instance-labels" (ternary "copy" "" (eq ($values.instanceLabels | default "") "copy"))
       "sts-url" ($values.sts).url
       "sts-audience" ($values.sts).audience
       "sts-ca" (($values.sts).ca | default "" | b64enc)

@@ -1,8 +1,5 @@
 //! The labels and annotations by which deployment tools recognise their own objects (H-5). A tool prunes whatever has
-//! them and is not in its manifests, so no controller may copy one, unless the operator asks for that (P-46).
-
-use std::collections::BTreeMap;
-use std::sync::OnceLock;
+//! them and is not in its manifests, so no controller may copy one.
 
 use serde_json::{Map, Value, json};
 
@@ -25,32 +22,15 @@ const DOMAINS: [&str; 15] = [
     "timoni.sh",
 ];
 
-/// Tools track by these, but monitors and backups also select by them.
+/// The common labels by which Argo CD and Helm track.
 const INSTANCE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "app.kubernetes.io/managed-by"];
-
-/// Set at most once, before any controller starts, so it is a constant to every plan.
-static COPIES_INSTANCE_LABELS: OnceLock<()> = OnceLock::new();
-
-/// From now on this process takes `app.kubernetes.io/instance` and `managed-by` for ordinary labels.
-pub fn copy_instance_labels() {
-    COPIES_INSTANCE_LABELS.get_or_init(|| ());
-}
 
 /// Whether this is the key of one.
 pub fn is_tracking(key: &str) -> bool {
     let Some((domain, _)) = key.split_once('/') else { return false };
     let is_within =
         |known: &&str| domain.strip_suffix(known).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
-    DOMAINS.iter().any(is_within)
-        || (INSTANCE_LABELS.contains(&key) && COPIES_INSTANCE_LABELS.get().is_none())
-}
-
-/// The merge patch that gives an object those of these labels that [`copy_instance_labels`] lets through and that it
-/// lacks; `None` if there are none.
-pub fn addition(labels: &BTreeMap<String, String>, lacks: impl Fn(&str) -> bool) -> Option<Value> {
-    let missing = INSTANCE_LABELS.into_iter().filter(|key| !is_tracking(key) && lacks(key));
-    let added: BTreeMap<_, _> = missing.filter_map(|key| labels.get_key_value(key)).collect();
-    (!added.is_empty()).then(|| json!({"metadata": {"labels": added}}))
+    DOMAINS.iter().any(is_within) || INSTANCE_LABELS.contains(&key)
 }
 
 /// The merge patch that removes those of these labels and annotations that are such; `None` if none is.

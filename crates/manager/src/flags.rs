@@ -170,9 +170,6 @@ pub struct Flags {
     /// need not be.
     #[arg(long, env = "K0SMOTRON_CROSS_NAMESPACE_GRANTS", default_value = "required", value_parser = ["required", "off"])]
     pub cross_namespace_grants: String,
-    /// The labels that generated objects get.
-    #[command(flatten)]
-    pub labels: crate::label_flags::LabelFlags,
     /// The proxy for workload clusters.
     #[command(flatten)]
     pub proxy: crate::proxy_flags::ProxyFlags,

@@ -17,7 +17,6 @@ pub mod flags;
 mod gates;
 mod go_manager;
 mod in_use;
-mod label_flags;
 mod log;
 pub mod mode;
 pub mod operator_flags;

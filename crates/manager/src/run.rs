@@ -69,7 +69,6 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let metrics = Metrics::new();
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
-    flags.labels.apply();
     flags.proxy.apply()?;
     if let Some(sts) = flags.sts.sts()? {
         snapshot_access::use_sts(sts);
@@ -304,7 +303,8 @@ fn start_with_core(
     if mode.bootstrap() || mode.infrastructure() {
         started += 1;
         let concurrency = flags.concurrency_of::<cluster_api::Machine>();
-        let options = node_link::Options { workloads: workloads.clone(), concurrency, links_pools: mode.bootstrap() };
+        let options =
+            node_link::Options { workloads: workloads.clone(), concurrency, links_pools: mode.bootstrap() };
         context.spawn(node_link::run(context.of_one_controller(), options));
     }
     if mode.infrastructure() {

@@ -1008,6 +1008,11 @@ reasons! {
             remedy: "When nobody needs the data, delete the etcd keys below the prefix, or the PVCs and the \
                      Secret, that the message names.",
         }
+        LABELS_REMOVED "LabelsRemoved" {
+            meaning: "Generated objects had labels of the Cluster by which a deployment tool could prune them.",
+            next: "The controller removes those labels. No pod restarts.",
+            remedy: "If a monitor, a backup or a policy selects by them, select by app=k0smotron and cluster=NAME instead.",
+        }
         PRUNED "Pruned" {
             meaning: "The controller has deleted objects that are not needed any more.",
             next: "There is nothing to do.",

@@ -170,7 +170,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     image_check::accompany(&mut plan, situation, &step);
     plan.effects.extend(recovery::record_cas(situation));
     if !plan.disruptive && !seen.recovery.is_paused {
-        plan.independent.extend(tracking::removals(seen));
+        let removals = tracking::removals(seen);
+        plan.events.extend((!removals.is_empty()).then(|| tracking::warning(seen)));
+        plan.independent.extend(removals);
     }
     let pruned = events::of_pruned(plan.all_effects(), plan.disruptive);
     plan.events.extend(pruned);

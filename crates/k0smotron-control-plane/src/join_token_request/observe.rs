@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::hosted::HostedControlPlaneSpec;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::ValidationError;
-use cluster_api::tracking::{addition, is_tracking};
+use cluster_api::tracking::is_tracking;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken};
 use reconcile::{Entry, Key, Reconcile, Tie};
@@ -142,9 +142,7 @@ impl JoinTokens {
             && entry.label(REQUEST_LABEL).is_none_or(|name| name == request.name);
         let ours = tie.holds() || is_restored;
         let is_tracked = request.labels.keys().any(|key| is_tracking(key) && entry.label(key).is_some());
-        let lacks_labels = addition(&request.labels, |key| entry.label(key).is_none()).is_some();
-        let to_take_back =
-            (ours && (tie != Tie::Current || is_tracked || lacks_labels)).then(|| entry.meta());
+        let to_take_back = (ours && (tie != Tie::Current || is_tracked)).then(|| entry.meta());
         let text = entry.fact.digests.get("token").map(str::to_owned);
         let mut id = entry.annotation(ID_ANNOTATION).map(str::to_owned);
         if id.is_none() && ours && text.is_some() {

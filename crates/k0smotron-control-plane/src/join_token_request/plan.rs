@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::reasons::join_token_request::{events, join_token_secret_created as reasons};
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::reason::APPLY_FAILED;
-use cluster_api::tracking::{addition, removal};
+use cluster_api::tracking::removal;
 use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Condition, Effect, Event, Guard, Next, ObjectId, Plan, part_of};
 use serde_json::json;
@@ -176,9 +176,8 @@ fn owners(observed: &Observed) -> Vec<Effect<Action>> {
     let secret = observed.secret.as_ref().and_then(|secret| {
         let metadata = secret.to_take_back.as_ref()?;
         reconcile::take_back(what.clone(), metadata, &request.as_owner()).or_else(|| {
-            // A manager of another release, or with another setting, has copied other labels (H-5, P-46).
-            let lacks = |key: &str| metadata.labels.as_ref().is_none_or(|all| !all.contains_key(key));
-            let patch = addition(&request.labels, lacks).or_else(|| removal(request.labels.keys(), []))?;
+            // A stored Secret may have the tracking labels of its request (H-5).
+            let patch = removal(request.labels.keys(), [])?;
             Some(Effect::Patch { what, guard: Guard::Uid(secret.uid.clone()), patch })
         })
     });

@@ -29,18 +29,14 @@ pub(super) fn of_manager(bundle: Bundle, image: &str) -> Value {
         of_cert_manager: format!("k0smotron-webhook-server-cert{}", bundle.suffix()),
     };
     let mut object = deployment(&program, image);
-    // Variables of clusterctl. An older manager would refuse them as flags, so its image could not be set again.
-    let (unpacked, labels) =
-        (("K0SMOTRON_UNPACKED_K0S_IMAGE", r#""""#), ("K0SMOTRON_INSTANCE_LABELS", "omit"));
+    // Variables of clusterctl. As flags, they would keep a rollback from setting only the image.
     let variables = match bundle {
         Bundle::ControlPlane => vec![
-            unpacked,
-            labels,
+            ("K0SMOTRON_UNPACKED_K0S_IMAGE", r#""""#),
             ("K0SMOTRON_STS_URL", r#""""#),
             ("K0SMOTRON_STS_AUDIENCE", "sts.amazonaws.com"),
             ("K0SMOTRON_STS_CA", r#""""#),
         ],
-        Bundle::Infrastructure => vec![labels],
         _ => Vec::new(),
     };
     if let Some(env) = object["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut() {

@@ -97,12 +97,7 @@ fn keeps_an_empty_dir(change: &Change) -> bool {
         // This request belongs to the cluster `remote`. The next manager can look at it before it lifts that cluster's pause.
         "jointokenrequests" => name == "lasts" && (is_pause || change.path.ends_with("/lastTransitionTime")),
         "events" if name.starts_with("lasts.") => change.path == "/ClusterPaused",
-        // Releases before adbdf4fc do not pause, and delete the budget.
-        "events" if name.starts_with(&format!("{cluster}.")) => {
-            change.path == "/UnknownFeature"
-                || (change.path == "/Pruned"
-                    && change.after.contains(&format!(": PodDisruptionBudget kmc-{cluster}\"")))
-        }
+        "events" if name.starts_with(&format!("{cluster}.")) => change.path == "/UnknownFeature",
         _ => false,
     })
 }
@@ -140,12 +135,7 @@ pub fn is_against_uninstalling(write: &AuditEntry) -> bool {
 }
 
 /// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
-pub fn findings(
-    base: &Release,
-    releases: [&Release; 2],
-    writes: &[AuditEntry],
-    changes: &[Change],
-) -> Vec<String> {
+pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
     let is_allowed = |change: &Change| {
         let (plural, _, name) = &change.object;
         // An event is named after its object, with a suffix.
@@ -182,7 +172,7 @@ pub fn findings(
             || (change.object.0 == "persistentvolumeclaims" && change.path == "/metadata/labels/cluster.x-k8s.io/cluster-name")
     };
     let changes = changes.iter().filter(|it| {
-        !labels::is_expected(it, releases)
+        !labels::is_expected(it)
             && !is_mark_or_policy(it)
             && !keeps_an_empty_dir(it)
             && !accepts_a_controller(it)

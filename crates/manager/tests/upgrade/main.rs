@@ -1,4 +1,4 @@
-//! The upgrade from a release in `e2e/upgrade-from`, and the way back (H-22, H-28, P-46).
+//! The upgrade from a release in `e2e/upgrade-from`, and the way back to one that knows the record of features (H-22, H-28).
 //!
 //! Both managers are real binaries with their own CRDs, roles and webhooks. API servers and members of etcd are real too.
 //! Kubelets, hosts, k0s and Cluster API are played by the simulators of the controllers' own tests.
@@ -38,26 +38,30 @@ use testbed::tools::{self, Files, Tool};
 use bed::Bed;
 use managers::Release;
 
-/// Set in the process that has its own network.
+/// Set in the process that has its own network, to the part of the test that it runs.
 const ISOLATED: &str = "K0SMOTRON_TEST_IS_ISOLATED";
+/// The part in which the base has begun operations. It needs clusters of its own only if there is no way back to the base.
+const UNDER_WAY: &str = "under-way";
+const SETTLED: &str = "settled";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upgrade_and_the_way_back_restart_no_pod_and_replace_no_machine() -> Result<()> {
     let base =
         env::var("K0SMOTRON_MANAGER_BASE").context("set K0SMOTRON_MANAGER_BASE, or run hack/test upgrade")?;
-    if env::var_os(ISOLATED).is_none() {
-        return again_in_a_network_namespace();
-    }
     let (base, new) = (Release::of("base", &base)?, Release::of("new", env!("CARGO_BIN_EXE_manager"))?);
+    let Ok(part) = env::var(ISOLATED) else {
+        again_in_a_network_namespace(SETTLED)?;
+        return if base.records_features() { Ok(()) } else { again_in_a_network_namespace(UNDER_WAY) };
+    };
     // The provisioner of volumes cannot move between threads.
-    tokio::task::LocalSet::new().run_until(Box::pin(there_and_back(base, new))).await
+    tokio::task::LocalSet::new().run_until(Box::pin(upgrade(&base, &new, &part))).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs KUBERNETES_NEXT; run sudo hack/test next_kubernetes"]
 async fn long_run_an_upgrade_of_the_management_cluster_changes_nothing() -> Result<()> {
     if env::var_os(ISOLATED).is_none() {
-        return again_in_a_network_namespace();
+        return again_in_a_network_namespace(SETTLED);
     }
     let release = Release::of("new", env!("CARGO_BIN_EXE_manager"))?;
     tokio::task::LocalSet::new().run_until(Box::pin(under_running_clusters(release))).await
@@ -86,26 +90,29 @@ async fn under_running_clusters(release: Release) -> Result<()> {
     // An API server that is starting refuses requests.
     writes.retain(|it| it.code < 400);
     writes.retain(|it| it.namespace != "topology" || it.subresource != "status" && it.resource != "events");
-    let findings = allowed::findings(&release, [&release; 2], &writes, &changes);
+    let findings = allowed::findings(&release, &writes, &changes);
     ensure!(findings.is_empty(), "after the upgrade to {}: {findings:#?}", version.git_version);
     Ok(())
 }
 
-async fn there_and_back(base: Release, new: Release) -> Result<()> {
-    let mut bed = Box::pin(Bed::with_clusters_of(&base)).await?;
+async fn upgrade(base: &Release, new: &Release, part: &str) -> Result<()> {
+    let mut bed = Box::pin(Bed::with_clusters_of(base)).await?;
+    if part == UNDER_WAY {
+        return Box::pin(operations::are_completed_by_another_release(&mut bed, base, new)).await;
+    }
     // The base leaves the controller as it is, and so must the new release.
     let flag =
         serde_json::json!({"k0sConfigSpec": {"k0s": {"spec": {"api": {"extraArgs": {"event-ttl": "30m"}}}}}});
     bed.actors[1].objects.patch("K0sControlPlane", "cp", serde_json::json!({"spec": flag})).await?;
     bed.settles().await?;
-    let mut findings = Vec::new();
-    // Setting the clusters up takes longer than a switch, so the same ones are upgraded with and without the setting.
-    let copying = new.with_instance_labels();
-    for pair in [&base, &copying, &new, &base, &new, &base].windows(2) {
-        findings.extend(Box::pin(switch(&mut bed, &base, [pair[0], pair[1]])).await?);
+    let mut findings = Box::pin(switch(&mut bed, base, new)).await?;
+    if base.records_features() {
+        for release in [base, new, base] {
+            findings.extend(Box::pin(switch(&mut bed, base, release)).await?);
+        }
+        Box::pin(operations::are_completed_by_another_release(&mut bed, base, new)).await?;
+        findings.extend(Box::pin(switch(&mut bed, base, base)).await?);
     }
-    Box::pin(operations::are_completed_by_another_release(&mut bed, &base, &new)).await?;
-    findings.extend(Box::pin(switch(&mut bed, &base, [&new, &base])).await?);
     ensure!(
         findings.is_empty(),
         "allowed.rs does not list {} of the writes and changes above",
@@ -115,7 +122,7 @@ async fn there_and_back(base: Release, new: Release) -> Result<()> {
 }
 
 /// Gives settled clusters to a release, and returns what that does although it may not.
-async fn switch(bed: &mut Bed, base: &Release, [former, release]: [&Release; 2]) -> Result<Vec<String>> {
+async fn switch(bed: &mut Bed, base: &Release, release: &Release) -> Result<Vec<String>> {
     let began = Instant::now();
     bed.manager.stop();
     let (before, position) = (bed.snapshot().await?, bed.audit_position()?);
@@ -127,11 +134,10 @@ async fn switch(bed: &mut Bed, base: &Release, [former, release]: [&Release; 2])
     if release.name == "new" {
         writes.retain(|it| !allowed::is_for_new_webhook(base, it) && !allowed::is_against_uninstalling(it));
     }
-    let setting = if release.copies_instance_labels { " with --instance-labels=copy" } else { "" };
-    eprintln!("the {} manager has taken over{setting} in {:.0?}", release.name, began.elapsed());
-    let mut findings = allowed::findings(base, [former, release], &writes, &changes);
+    eprintln!("the {} manager has taken over in {:.0?}", release.name, began.elapsed());
+    let mut findings = allowed::findings(base, &writes, &changes);
     if release.name == "new" {
-        findings.extend(labels::findings(&after, release.copies_instance_labels));
+        findings.extend(labels::findings(&after));
     }
     for finding in &findings {
         eprintln!("  not allowed: {finding}");
@@ -141,7 +147,7 @@ async fn switch(bed: &mut Bed, base: &Release, [former, release]: [&Release; 2])
 
 /// There the ports 443 and 6443 are free, and the addresses of simulated hosts lead nowhere. Nothing can be downloaded
 /// there either.
-fn again_in_a_network_namespace() -> Result<()> {
+fn again_in_a_network_namespace(part: &str) -> Result<()> {
     testbed::debian::require_root()?;
     tools::ensure(&[Tool::Etcd, Tool::KubeApiserver, Tool::KubeControllerManager])?;
     tools::ensure(&[Tool::HostedEtcd, Tool::HostedEtcdctl])?;
@@ -160,7 +166,7 @@ fn again_in_a_network_namespace() -> Result<()> {
         ])
         .arg(env::current_exe()?)
         .args(env::args_os().skip(1))
-        .env(ISOLATED, "1")
+        .env(ISOLATED, part)
         .status()?;
     ensure!(status.success(), "the test has failed in its network namespace");
     Ok(())

@@ -25,12 +25,9 @@ const CONTROLLERS: [&str; 7] = [
     "remotemachine",
 ];
 
-#[derive(Clone)]
 pub struct Release {
     pub name: &'static str,
     pub bundle: Vec<Value>,
-    /// It runs with `--instance-labels=copy`.
-    pub copies_instance_labels: bool,
     binary: PathBuf,
 }
 
@@ -38,16 +35,7 @@ impl Release {
     pub fn of(name: &'static str, binary: &str) -> Result<Self> {
         let bundle =
             testbed::yaml::objects(&testbed::run::run(binary, &["bundle", "all", "--image", name])?)?;
-        Ok(Self { name, bundle, copies_instance_labels: false, binary: binary.into() })
-    }
-
-    pub fn with_instance_labels(&self) -> Self {
-        Self { copies_instance_labels: true, ..self.clone() }
-    }
-
-    /// Whether it copies the marks of deployment tools, as releases before a20081a3 do.
-    pub fn copies_all_labels(&self) -> bool {
-        !self.has_security()
+        Ok(Self { name, bundle, binary: binary.into() })
     }
 
     /// Whether it knows `audit` and `secretsEncryption`, which came with a20081a3.
@@ -89,7 +77,8 @@ impl Manager {
                 format!("--webhook-port={WEBHOOK_PORT}"),
             ])
             .args(["--insecure-diagnostics", "--webhook-host=127.0.0.1"])
-            .args(release.copies_instance_labels.then_some("--instance-labels=copy"))
+            // With it, adbdf4fc stores tracking labels on generated objects, as 138be96 and 5146e430 always do.
+            .env("K0SMOTRON_INSTANCE_LABELS", "copy")
             .env("POD_NAME", release.name)
             .env("POD_NAMESPACE", "k0smotron")
             .start(world.server.dir())?;

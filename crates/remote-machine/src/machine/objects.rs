@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::PooledRemoteMachine;
 use api::remote_machine::RemoteMachine;
-use cluster_api::tracking::{addition, is_tracking, removal};
+use cluster_api::tracking::{is_tracking, removal};
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use reconcile::{Effect, Guard, ObjectId, part_of};
@@ -56,9 +56,8 @@ pub(super) fn bind(remote: &RemoteMachine, host: &PooledRemoteMachine) -> Effect
     }
 }
 
-/// Removes the marks of a deployment tool that an earlier release has copied from the pooled host (H-5). Only a
+/// Removes the marks of a deployment tool that a stored RemoteMachine has from its pooled host (H-5). Only a
 /// RemoteMachine from a template is sure to be in nobody's manifests, and what its Machine has, Cluster API would add again.
-/// It also adds those that the operator asks for (P-46).
 pub(super) fn without_tracking(observed: &Observed) -> Option<Effect<Action>> {
     fn copies([own, host, machine]: [&BTreeMap<String, String>; 3]) -> impl Iterator<Item = &String> {
         own.keys().filter(move |key| host.contains_key(*key) && !machine.contains_key(*key))
@@ -68,8 +67,7 @@ pub(super) fn without_tracking(observed: &Observed) -> Option<Effect<Action>> {
     let patch = removal(
         copies([remote.labels(), host.labels(), &machine.labels]),
         copies([remote.annotations(), host.annotations(), &machine.annotations]),
-    )
-    .or_else(|| addition(&of_users(host.labels()), |key| !remote.labels().contains_key(key)))?;
+    )?;
     Some(Effect::Patch { what: id(remote), guard: Guard::Uid(observed.uid().to_owned()), patch })
 }
 

@@ -53,12 +53,12 @@ pub async fn the_chart_installs_the_providers(run: &TestRun) -> Result<()> {
 /// The second change is one of the Secret alone, which the operator does not watch.
 pub async fn a_changed_variable_reaches_the_manager(run: &TestRun) -> Result<()> {
     let manager = "deployment/k0smotron-controller-manager-control-plane";
-    for value in ["copy", "omit"] {
+    for value in ["other", "sts.amazonaws.com"] {
         let commands = format!(
             "helm upgrade k0smotron-providers k0smotron-providers-*.tgz --reuse-values \\
-  --set configSecret.create=true,configSecret.name=variables,config.K0SMOTRON_INSTANCE_LABELS={value}
+  --set configSecret.create=true,configSecret.name=variables,config.K0SMOTRON_STS_AUDIENCE={value}
 kubectl wait {manager} --timeout 2m \\
-  --for 'jsonpath={{.spec.template.spec.containers[0].env[?(@.name==\"K0SMOTRON_INSTANCE_LABELS\")].value}}={value}'
+  --for 'jsonpath={{.spec.template.spec.containers[0].env[?(@.name==\"K0SMOTRON_STS_AUDIENCE\")].value}}={value}'
 kubectl rollout status deployment --timeout 3m"
         );
         shell(run, &commands).await?;

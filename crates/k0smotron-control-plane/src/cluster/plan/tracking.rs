@@ -1,9 +1,10 @@
-//! Removes the marks of deployment tools that earlier releases and Go have copied from the Cluster (H-5), and adds those
-//! that the operator asks for (P-46). Many objects, such as the CAs, are written only once, so no apply would.
+//! Removes the marks of deployment tools that stored objects have from their Cluster (H-5). Many objects, such as the CAs, are
+//! written only once, so no apply would.
 
-use cluster_api::tracking::{addition, is_tracking, removal};
+use api::reasons::cluster::events::LABELS_REMOVED;
+use cluster_api::tracking::{is_tracking, removal};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use reconcile::{Effect, Guard, ObjectId};
+use reconcile::{Effect, Event, Guard, ObjectId};
 use serde_json::json;
 
 use super::action::Action;
@@ -33,21 +34,23 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
         let marked = kind.observed(seen).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
         effects.extend(marked.filter_map(|it| patch(kind.id(&origin.namespace, &it.name), it)));
     }
-    for kind in [Kind::Secret, Kind::ConfigMap] {
-        for it in kind.observed(seen).into_iter().filter(|it| !it.deleting && is_ours(kind, it)) {
-            let patch = addition(&origin.labels, |key| !it.labels.contains_key(key));
-            effects.extend(patch.map(|patch| Effect::Patch {
-                what: kind.id(&origin.namespace, &it.name),
-                guard: Guard::Uid(it.uid.clone()),
-                patch,
-            }));
-        }
-    }
     // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
     for it in seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it)) {
         effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
     }
     effects
+}
+
+/// A monitor or a backup that selects by such a label would otherwise match nothing, without a word.
+pub(super) fn warning(seen: &Observed) -> Event {
+    let keys: Vec<_> = seen.origin.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
+    let message = format!(
+        "a deployment tool could prune generated objects by the labels {}, so they lose them; select those objects by \
+         cluster={},app=k0smotron instead",
+        keys.join(", "),
+        seen.origin.name
+    );
+    Event::warning(LABELS_REMOVED, message)
 }
 
 /// The parts of the spec that can give metadata to this object, as text. What they name would come back at once.

@@ -51,6 +51,7 @@ fn long_run_both_charts_need_kubernetes_1_30() -> Result<()> {
 fn long_run_a_wrong_value_is_named() {
     for (name, values, named) in [
         ("k0smotron", json!({"replicaCount": 2}), "replicaCount"),
+        ("k0smotron", json!({"instanceLabels": "copy"}), "instanceLabels"),
         ("k0smotron", json!({"image": {"tags": "a"}}), "tags"),
         ("k0smotron", json!({"featureGates": {"InPlace": true}}), "InPlace"),
         ("k0smotron", json!({"securityContext": {"fsGroup": 1}}), "fsGroup"),
@@ -92,7 +93,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
         "priorityClassName": "p", "networkPolicy": {"enabled": false},
         "featureGates": {"CloudInitVars": false, "InPlaceUpdates": true}, "watchFilter": "w", "namespaces": ["x", "y"],
         "logLevel": "debug", "webhooks": {"certs": "files"}, "extraArgs": ["--concurrency=9"],
-        "extraEnv": [{"name": "E", "value": "1"}], "instanceLabels": "copy",
+        "extraEnv": [{"name": "E", "value": "1"}], "instanceLabels": "omit",
         "podSecurityContext": {"fsGroup": 1_000_680_000}, "securityContext": {"readOnlyRootFilesystem": false},
     });
     let all = by_name(rendered(&chart("k0smotron"), &values)?);
@@ -127,7 +128,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
     let args: Vec<_> = manager["args"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
     assert_eq!(
         args[3..].join(" "),
-        "--feature-gates=CloudInitVars=false,InPlaceUpdates=true --image-registry=example.com --instance-labels=copy \
+        "--feature-gates=CloudInitVars=false,InPlaceUpdates=true --image-registry=example.com \
          --leader-election-id=d41d8cd98f00b204e9800998ecf8427e.k0smotron.io --log-level=debug \
          --namespace=x,y --unpacked-k0s-image=example.com/u --watch-filter=w --webhook-certs=files \
          --concurrency=9"
