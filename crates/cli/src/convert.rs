@@ -37,7 +37,8 @@ pub fn run(options: &Options) -> Result<()> {
         let former = Manifest::read(file).with_context(name)?;
         let text = documents::convert(&former.text, options).with_context(name)?;
         if !options.in_place {
-            printed.push([text.strip_suffix(b"\n").unwrap_or(&text), b"\n"].concat());
+            former.warn_of_loss(file);
+            printed.push(format!("{}\n", text.strip_suffix('\n').unwrap_or(&text)));
         } else if text != former.text {
             let (new, path) =
                 former.prepare(file, &text).with_context(|| format!("cannot replace {}", name()))?;
@@ -47,5 +48,5 @@ pub fn run(options: &Options) -> Result<()> {
     for (new, path) in replacements {
         new.persist(&path).with_context(|| format!("cannot replace {}", path.display()))?;
     }
-    output::result(&printed.join(&b"---\n"[..]))
+    output::result(&printed.join("---\n"))
 }

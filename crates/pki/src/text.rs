@@ -15,11 +15,8 @@ pub fn secret_text(bytes: &[u8]) -> Option<String> {
 /// A text in a Secret whose blanks matter, such as a script: UTF-8 or marked UTF-16, without the byte order mark and
 /// with LF for CRLF. `None` if it is not text.
 pub fn secret_document(bytes: &[u8]) -> Option<String> {
-    let text = zeroize::Zeroizing::new(match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
-        _ => str::from_utf8(bytes).ok()?.to_owned(),
-    });
+    let (text, _, is_binary) = encoding_rs::UTF_8.decode(bytes);
+    let text = (!is_binary).then_some(zeroize::Zeroizing::new(text.into_owned()))?;
     // `cat a.pem b.pem` leaves a mark at the start of a later line, and CRLF that is written in text mode gets a second CR.
     Some(
         text.trim_start_matches('\u{feff}')
@@ -27,11 +24,6 @@ pub fn secret_document(bytes: &[u8]) -> Option<String> {
             .replace("\r\n", "\n")
             .replace("\n\u{feff}", "\n"),
     )
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, []) = bytes.as_chunks::<2>() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>().ok()
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! Finds the documents in a text as kubectl does, and writes those again that change.
 
-use std::borrow::Cow;
-
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
@@ -12,32 +10,33 @@ use crate::output;
 const MOST_VALUES: usize = 2_000_000;
 
 /// Documents that need no conversion stay as they are, to the byte.
-pub fn convert(file: &[u8], options: &Options) -> Result<Vec<u8>> {
-    let (mut converted, mut current, mut first_line) = (Vec::new(), Vec::new(), 1);
-    let mut finish = |current: &mut Vec<u8>, first_line: usize, marker: &[u8]| {
-        let text = String::from_utf8_lossy(current);
-        let new = Document { bytes: current, text, first_line, options }.converted();
+pub fn convert(file: &str, options: &Options) -> Result<String> {
+    let (mut converted, mut current, mut first_line) = (String::new(), String::new(), 1);
+    let mut finish = |current: &mut String, first_line: usize, marker: &str| {
+        let new = Document { text: current, first_line, options }.converted();
         let new = new.with_context(|| format!("the document at line {first_line}"))?;
-        converted.extend([new.as_ref().map_or(&current[..], String::as_bytes), marker].concat());
+        converted.extend([new.as_ref().unwrap_or(current), marker]);
         current.clear();
         anyhow::Ok(())
     };
-    for (index, line) in file.split_inclusive(|it| *it == b'\n').enumerate() {
+    for (index, line) in file.split_inclusive('\n').enumerate() {
         // kubectl splits at the same lines.
-        if line.strip_prefix(b"---").is_some_and(|rest| matches!(rest.trim_ascii(), [] | [b'#', ..])) {
+        if line
+            .strip_prefix("---")
+            .is_some_and(|rest| matches!(rest.trim_ascii().as_bytes(), [] | [b'#', ..]))
+        {
             finish(&mut current, first_line, line)?;
             first_line = index + 2;
         } else {
-            current.extend(line);
+            current.push_str(line);
         }
     }
-    finish(&mut current, first_line, b"")?;
+    finish(&mut current, first_line, "")?;
     Ok(converted)
 }
 
 struct Document<'a> {
-    bytes: &'a [u8],
-    text: Cow<'a, str>,
+    text: &'a str,
     first_line: usize,
     options: &'a Options,
 }
@@ -45,7 +44,7 @@ struct Document<'a> {
 impl Document<'_> {
     /// `None` if it has nothing to convert.
     fn converted(&self) -> Result<Option<String>> {
-        let stream = serde_json::Deserializer::from_str(&self.text).into_iter();
+        let stream = serde_json::Deserializer::from_str(self.text).into_iter();
         let new = match stream.collect::<Result<Vec<Value>, _>>() {
             Ok(values) if values.iter().all(Value::is_object) => self.of_json(values)?,
             _ => self.of_yaml()?,
@@ -54,9 +53,9 @@ impl Document<'_> {
     }
 
     fn of_yaml(&self) -> Result<Option<String>> {
-        if !objects::is_mentioned(&self.text) {
+        if !objects::is_mentioned(self.text) {
             let read =
-                objects::has_former_version(&self.text).then(|| kubectl_yaml::read(&self.text, MOST_VALUES));
+                objects::has_former_version(self.text).then(|| kubectl_yaml::read(self.text, MOST_VALUES));
             for mut value in read.into_iter().flatten().flat_map(|it| it.values) {
                 // This only warns of mistyped kinds.
                 let _ = objects::convert(&mut value, true);
@@ -64,7 +63,7 @@ impl Document<'_> {
             return Ok(None);
         }
         // kubectl ends the last line, which is a part of the value if that is a block.
-        let ended = format!("{}\n", self.text.strip_suffix('\n').unwrap_or(&self.text));
+        let ended = format!("{}\n", self.text.strip_suffix('\n').unwrap_or(self.text));
         let mut read = kubectl_yaml::read(&ended, MOST_VALUES).map_err(|mut error| {
             error.line += self.first_line - 1;
             error
@@ -74,7 +73,7 @@ impl Document<'_> {
         if !objects::convert(value, self.options.lenient)? {
             return Ok(None);
         }
-        self.check_losses(value, read.repeated_key)?;
+        self.check_repetition(read.repeated_key)?;
         self.as_yaml(value).map(Some)
     }
 
@@ -87,8 +86,8 @@ impl Document<'_> {
         if !is_changed {
             return Ok(None);
         }
-        let repeated_key = kubectl_yaml::read(&self.text, MOST_VALUES).ok().and_then(|it| it.repeated_key);
-        self.check_losses(&values.as_slice().into(), repeated_key)?;
+        let repeated_key = kubectl_yaml::read(self.text, MOST_VALUES).ok().and_then(|it| it.repeated_key);
+        self.check_repetition(repeated_key)?;
         if !self.options.in_place {
             return Ok(Some(
                 values.iter().map(|it| self.as_yaml(it)).collect::<Result<Vec<_>>>()?.join("---\n"),
@@ -117,21 +116,14 @@ impl Document<'_> {
             || (text.contains(['"', '\'', '\\']) && !text.contains('\n') && !self.text.contains(text))
     }
 
-    /// kubectl reads these in silence, but in a replaced file nobody could correct them.
-    fn check_losses(&self, value: &Value, repeated_key: Option<usize>) -> Result<()> {
-        let is_garbled = |line: &[u8]| str::from_utf8(line).is_err() && !line.trim_ascii().starts_with(b"#");
-        let garbled = self.bytes.split(|it| *it == b'\n').position(is_garbled).map(|index| index + 1);
-        for (line, loss) in [
-            (repeated_key, "repeats a key, whose earlier value is lost; remove one, or add a missing ---"),
-            (
-                garbled.filter(|_| value.to_string().contains(char::REPLACEMENT_CHARACTER)),
-                "has letters that are not UTF-8, which are lost; save the file as UTF-8",
-            ),
-        ] {
-            let Some(line) = line.map(|it| it + self.first_line - 1) else { continue };
-            ensure!(!self.options.in_place, "line {line} {loss}");
-            output::note(&format!("Warning: line {line} {loss}."));
-        }
+    /// kubectl reads a repeated key in silence, but in a replaced file nobody could correct it.
+    fn check_repetition(&self, repeated_key: Option<usize>) -> Result<()> {
+        let Some(line) = repeated_key.map(|it| it + self.first_line - 1) else { return Ok(()) };
+        let loss = format!(
+            "line {line} repeats a key, whose earlier value is lost; remove one, or add a missing ---"
+        );
+        ensure!(!self.options.in_place, loss);
+        output::note(&format!("Warning: {loss}."));
         Ok(())
     }
 }

@@ -80,7 +80,7 @@ fn an_unknown_field_is_named_and_no_file_is_changed() {
 
 fn documents(text: &str, lenient: bool) -> Result<String> {
     let options = Options { files: Vec::new(), in_place: false, lenient };
-    Ok(String::from_utf8(documents::convert(text.as_bytes(), &options)?)?)
+    documents::convert(text, &options)
 }
 
 fn values(text: &str) -> Vec<Value> {
@@ -178,7 +178,7 @@ fn json_is_printed_as_yaml_and_stays_json_in_its_file() {
 #[test]
 fn a_replaced_file_keeps_its_encoding_and_line_ends() {
     let (former, converted) = (format!("---\n# Größe\n---\n{OURS}"), documents(OURS, false).unwrap());
-    let forms: [fn(&str) -> Vec<u8>; 4] = [
+    let forms: [fn(&str) -> Vec<u8>; 3] = [
         |text| format!("\u{feff}{text}").into(),
         |text| {
             format!("\u{feff}{text}")
@@ -188,7 +188,6 @@ fn a_replaced_file_keeps_its_encoding_and_line_ends() {
                 .collect()
         },
         |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        |text| text.chars().map(|it| u8::try_from(it).unwrap()).collect(),
     ];
     for form in forms {
         assert_eq!(replaced(&form(&former)), Ok(form(&former.replace(OURS, &converted))));
@@ -213,7 +212,7 @@ fn no_file_is_replaced_that_would_lose_content() {
             format!("{FOREIGN}{HEAD}metadata:\n  name: {{{{ .Values.name }}}}\n").into(),
             "line 8: a key is not a text",
         ),
-        (b"\xff\xfea".to_vec(), "not valid UTF-16"),
+        ([b"# Gr\xf6\xdfe\n", OURS.as_bytes()].concat(), "line 1 has letters that are not UTF-8"),
     ] {
         let error = replaced(&bytes).unwrap_err();
         assert!(error.contains(phrase), "{error}");

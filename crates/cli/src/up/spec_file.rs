@@ -12,7 +12,7 @@ use crate::convert::{Manifest, unknown_fields};
 const MOST_VALUES: usize = 100_000;
 
 pub fn read(file: &Path) -> Result<Value> {
-    let part = Manifest::read(file).and_then(|it| parse(&String::from_utf8_lossy(&it.text)));
+    let part = Manifest::read(file).inspect(|it| it.warn_of_loss(file)).and_then(|it| parse(&it.text));
     part.with_context(|| format!("cannot use --spec {}", file.display()))
 }
 

@@ -159,8 +159,7 @@ async fn ask(shell: &Shell<'_>, command: &str, file: &str) -> Result<Option<Stri
 
 /// k0s reads only the first document.
 fn config(text: &str) -> Option<ClusterConfig> {
-    let documents: Vec<serde_json::Value> =
-        serde_saphyr::from_multiple(text.trim_start_matches('\u{feff}')).ok()?;
+    let documents: Vec<serde_json::Value> = serde_saphyr::from_multiple(text).ok()?;
     ClusterConfig::from_user(documents.first()).ok()
 }
 
