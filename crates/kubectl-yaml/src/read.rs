@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 
@@ -41,9 +42,23 @@ pub fn read(text: &str, most_values: usize) -> Result<Documents, Error> {
     Ok(Documents { values, repeated_key: reader.repeated_key })
 }
 
+/// Why a kubeconfig cannot be read. It quotes no value, because that may be a credential.
+#[derive(Debug, thiserror::Error)]
+pub enum KubeconfigError {
+    /// It is no YAML.
+    #[error(transparent)]
+    Text(#[from] Error),
+    /// The value at this path does not fit.
+    #[error(
+        "the field {0} is incomplete or has the wrong type; correct it, and put text that looks like a number in quotes"
+    )]
+    Field(serde_path_to_error::Path),
+}
+
 /// Reads a kubeconfig. As for Go, a field that is `null` is not set, and a name that is not set is empty.
-pub fn kubeconfig(text: &str) -> Result<Value, Error> {
-    let mut file = read(text, VALUES_OF_A_KUBECONFIG)?.values.into_iter().next().unwrap_or_default();
+pub fn kubeconfig<T: DeserializeOwned>(text: &str) -> Result<T, KubeconfigError> {
+    let first = read(text, VALUES_OF_A_KUBECONFIG)?.values.into_iter().next();
+    let mut file = first.unwrap_or_else(|| Map::new().into());
     remove_nulls(&mut file);
     for list in ["clusters", "users", "contexts"] {
         let entries = file.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
@@ -54,7 +69,7 @@ pub fn kubeconfig(text: &str) -> Result<Value, Error> {
             }
         }
     }
-    Ok(file)
+    serde_path_to_error::deserialize(file).map_err(|error| KubeconfigError::Field(error.path().clone()))
 }
 
 fn remove_nulls(value: &mut Value) {

@@ -41,8 +41,16 @@ fn of_a_repeated_key_the_last_value_counts() {
 
 #[test]
 fn a_kubeconfig_has_no_nulls_and_all_names() {
-    let file = kubeconfig("users:\ncontexts:\n- context: {user: u, namespace: null}\n").unwrap();
+    let file: Value = kubeconfig("users:\ncontexts:\n- context: {user: u, namespace: null}\n").unwrap();
     assert_eq!(file, json!({"contexts": [{"name": "", "context": {"cluster": "", "user": "u"}}]}));
+}
+
+#[test]
+fn a_field_of_the_wrong_type_is_named_and_not_quoted() {
+    let error = kubeconfig::<std::collections::BTreeMap<String, Vec<String>>>("tokens: [a, 12345]")
+        .unwrap_err()
+        .to_string();
+    assert!(error.contains("tokens[1]") && !error.contains("12345"), "{error}");
 }
 
 #[test]
@@ -58,10 +66,13 @@ fn a_small_text_cannot_take_much_memory_stack_or_time() {
         (chain(&"[".repeat(90), &"]".repeat(90)), "limit of 200 levels"),
         ("&a [*a]".to_owned(), "own anchor"),
     ] {
-        let error = kubeconfig(&text).unwrap_err().to_string();
+        let error = kubeconfig::<Value>(&text).unwrap_err().to_string();
         assert!(error.contains(limit), "{error}");
     }
-    assert_eq!(kubeconfig(&format!("a: '{}'", "x\n".repeat(500_000))).unwrap()["a"], "x ".repeat(500_000));
+    assert_eq!(
+        kubeconfig::<Value>(&format!("a: '{}'", "x\n".repeat(500_000))).unwrap()["a"],
+        "x ".repeat(500_000)
+    );
 }
 
 const PIECES: &str = "(SECRET|é|: |- |---|<<|&a |\\*a|0|1e|y|[\t\n\r \\[\\]{}'\"#|>!%.,_\u{85}]){0,12}";

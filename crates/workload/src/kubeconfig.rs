@@ -41,7 +41,8 @@ impl std::error::Error for KubeconfigError {}
 pub(crate) async fn config(bytes: &[u8]) -> Result<Config, KubeconfigError> {
     let text = pki::secret_text(bytes).ok_or(KubeconfigError::Unreadable)?;
     // The message of the parser may quote the text, which contains keys.
-    let parsed = reconcile::connection::parse(&text).map_err(|_| KubeconfigError::Unreadable)?;
+    let parsed: kube::config::Kubeconfig =
+        kubectl_yaml::kubeconfig(&text).map_err(|_| KubeconfigError::Unreadable)?;
     if let Some(what) = refused(&parsed) {
         return Err(KubeconfigError::Refused(what));
     }

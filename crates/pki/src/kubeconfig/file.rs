@@ -121,11 +121,7 @@ impl Kubeconfig {
     pub fn parse(text: &[u8]) -> Result<Self, PkiError> {
         let text =
             zeroize::Zeroizing::new(crate::secret_document(text).ok_or_else(|| wrong("it is not text"))?);
-        // kubectl reads more than the library, such as a key that is repeated.
-        let like_kubectl = || serde_json::from_value(kubectl_yaml::kubeconfig(&text).ok()?).ok();
-        let file: File = serde_saphyr::from_str(text.trim_ascii_end()).or_else(|why| {
-            like_kubectl().ok_or_else(|| wrong(first_line(&why.without_snippet().to_string())))
-        })?;
+        let file: File = kubectl_yaml::kubeconfig(&text).map_err(wrong)?;
         let context = match file.contexts.iter().position(|context| context.name == file.current_context) {
             Some(place) => &file.contexts[place],
             None if file.current_context.is_empty() && file.contexts.len() == 1 => &file.contexts[0],
@@ -180,9 +176,4 @@ fn decode(field: &str, text: &str) -> Result<Vec<u8>, PkiError> {
 
 fn wrong(why: impl std::fmt::Display) -> PkiError {
     PkiError::Kubeconfig(why.to_string())
-}
-
-/// The other lines of the parser's message may quote the text, which contains credentials.
-fn first_line(message: &str) -> String {
-    message.lines().next().unwrap_or_default().to_owned()
 }

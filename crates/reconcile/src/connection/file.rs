@@ -1,22 +1,14 @@
-//! Reads the text and the file of a kubeconfig.
+//! Reads the file of a kubeconfig.
 
 use std::path::Path;
 
 use anyhow::Context as _;
 use kube::config::Kubeconfig;
 
-/// What the client library reads, and also what only kubectl does, such as a key that is repeated.
-pub fn parse(text: &str) -> anyhow::Result<Kubeconfig> {
-    Kubeconfig::from_yaml(text).or_else(|error| {
-        let file = kubectl_yaml::kubeconfig(text)?;
-        serde_json::from_value(file).or(Err(error.into()))
-    })
-}
-
 /// The paths in the result do not depend on the folder of the file.
 pub fn read(path: &Path) -> anyhow::Result<Kubeconfig> {
     let text = pki::secret_document(&std::fs::read(path)?).context("it is not text; save it as UTF-8")?;
-    let (mut file, folder) = (parse(&text)?, path.parent().unwrap_or(path));
+    let (mut file, folder) = (kubectl_yaml::kubeconfig::<Kubeconfig>(&text)?, path.parent().unwrap_or(path));
     let clusters = file.clusters.iter_mut().filter_map(|it| it.cluster.as_mut());
     let mut paths: Vec<_> = clusters.map(|it| &mut it.certificate_authority).collect();
     for user in file.auth_infos.iter_mut().filter_map(|it| it.auth_info.as_mut()) {

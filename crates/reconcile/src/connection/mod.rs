@@ -1,7 +1,7 @@
 //! From a kubeconfig to a connection, by the rules of kubectl.
 //!
-//! The client library has a loader too, but that always reads the proxy variables, compares `NO_PROXY` with the proxy
-//! instead of the server, and fails on entries that it does not know.
+//! The client library has a loader too, but that always reads the proxy variables, so a workload cluster would be reached
+//! through a proxy without `--workload-proxy`. It also refuses files that kubectl reads, such as one with a repeated key.
 
 mod file;
 mod proxies;
@@ -17,7 +17,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-pub use file::parse;
 pub use proxies::Proxies;
 pub use tls::{builder, install_crypto};
 
