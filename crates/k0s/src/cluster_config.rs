@@ -1,8 +1,9 @@
 //! The ClusterConfig of k0s. It is kept as raw JSON, so fields that are not known here stay as the user wrote them
 //! (H-15).
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr};
 
+use ipnet::{IpAdd as _, IpNet};
 use serde_json::{Map, Value, json};
 
 use crate::Flag;
@@ -235,15 +236,11 @@ impl ClusterConfig {
         let ipv6_first = self.get("network.dualStack.enabled") == Some(&Value::Bool(true))
             && self.text("network.primaryAddressFamily") == Some("IPv6");
         let range = self.text("network.dualStack.IPv6serviceCIDR").filter(|_| ipv6_first);
-        let first = || {
-            let (address, prefix) = range.unwrap_or(self.service_cidr()).split_once('/')?;
-            let prefix = prefix.parse().ok()?;
-            Some(match address.parse().ok()? {
-                IpAddr::V4(v4) => Ipv4Addr::from(v4.to_bits() & !u32::MAX.checked_shr(prefix)? | 1).into(),
-                IpAddr::V6(v6) => Ipv6Addr::from(v6.to_bits() & !u128::MAX.checked_shr(prefix)? | 1).into(),
-            })
+        let second = |range: IpNet| match range.network() {
+            IpAddr::V4(first) => IpAddr::from(first.saturating_add(1)),
+            IpAddr::V6(first) => IpAddr::from(first.saturating_add(1)),
         };
-        first().unwrap_or(IpAddr::V4(Ipv4Addr::new(10, 96, 0, 1)))
+        range.unwrap_or(self.service_cidr()).parse().map_or(IpAddr::V4(Ipv4Addr::new(10, 96, 0, 1)), second)
     }
 
     /// An image as k0s names its own: with `spec.images.repository` instead of its registry, if that is set.

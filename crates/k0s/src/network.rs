@@ -38,7 +38,10 @@ impl ClusterConfig {
     pub fn virtual_addresses(&self) -> impl Iterator<Item = IpAddr> {
         let fields = self.keepalived("vrrpInstances").filter_map(Value::as_object).flatten();
         let lists = fields.filter(|(name, _)| name.eq_ignore_ascii_case("virtualIPs"));
-        lists.filter_map(|(_, list)| list.as_array()).flatten().filter_map(|it| Some(range(it.as_str()?)?.0))
+        lists
+            .filter_map(|(_, list)| list.as_array())
+            .flatten()
+            .filter_map(|it| Some(range(it.as_str()?)?.addr()))
     }
 
     /// Whether this version of k0s starts with `api.externalAddress` beside the rest.

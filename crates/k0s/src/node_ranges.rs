@@ -109,8 +109,8 @@ impl ClusterConfig {
             vec![(ONLY, first)]
         };
         let misfit = |(flag, text): (&'static str, Option<&str>)| {
-            let (address, prefix) = range(text?)?;
-            let is_ipv6 = address.is_ipv6();
+            let range = range(text?)?;
+            let (is_ipv6, prefix) = (range.addr().is_ipv6(), range.prefix_len());
             let mask = match self.flag(SECTION, flag) {
                 // With 0, kube-controller-manager looks at other flags and its own defaults.
                 Some(own) => own.parse().ok().filter(|it| *it != 0)?,

@@ -95,9 +95,9 @@ impl Ranges {
 
     /// A warning if `address`, which belongs to `owner`, is inside a range. Names are not resolved.
     pub fn overlap(&self, owner: &str, address: &str) -> Option<String> {
-        let address = address.trim_matches(['[', ']']).parse().ok()?;
+        let address: IpAddr = address.trim_matches(['[', ']']).parse().ok()?;
         ["pod", "Service"].into_iter().zip(self.effective()).find_map(|(kind, all)| {
-            let range = all.iter().find(|range| contains(range, address))?;
+            let range = all.iter().find(|text| range(text).is_some_and(|it| it.contains(&address)))?;
             Some(format!(
                 "the address {address} of {owner} is inside the {kind} range {range}, so nodes may lose their route \
                  to it; use another address, or create the Cluster with other ranges in spec.clusterNetwork"
@@ -126,16 +126,6 @@ impl ClusterConfig {
     pub fn keep_ranges(&mut self, running: &Ranges, own: &Ranges, network: &ClusterNetwork) -> bool {
         running.keep_in(&mut self.0, own, network)
     }
-}
-
-fn contains(text: &str, address: IpAddr) -> bool {
-    let Some((first, prefix)) = range(text) else { return false };
-    let common = match (first, address) {
-        (IpAddr::V4(one), IpAddr::V4(other)) => (one.to_bits() ^ other.to_bits()).leading_zeros(),
-        (IpAddr::V6(one), IpAddr::V6(other)) => (one.to_bits() ^ other.to_bits()).leading_zeros(),
-        _ => return false,
-    };
-    common >= prefix.into()
 }
 
 #[cfg(test)]

@@ -46,7 +46,6 @@ fn is_interface(text: &str) -> bool {
 }
 
 fn is_range(text: &str, ipv6: bool) -> bool {
-    let (address, bits) = text.split_once('/').unwrap_or((text, "0"));
-    address.parse::<IpAddr>().is_ok_and(|it| it.is_ipv6() == ipv6)
-        && (0..=if ipv6 { 128 } else { 32 }).any(|it: u8| it.to_string() == bits)
+    let address = text.parse::<ipnet::IpNet>().map(|range| range.addr()).or_else(|_| text.parse::<IpAddr>());
+    address.is_ok_and(|it| it.is_ipv6() == ipv6)
 }

@@ -6,10 +6,8 @@ pub fn is_address(text: &str) -> bool {
     text.parse::<IpAddr>().is_ok()
 }
 
-pub fn range(text: &str) -> Option<(IpAddr, u8)> {
-    let (address, prefix) = text.split_once('/')?;
-    let (address, prefix): (IpAddr, u8) = (address.parse().ok()?, prefix.parse().ok()?);
-    (prefix <= if address.is_ipv4() { 32 } else { 128 }).then_some((address, prefix))
+pub fn range(text: &str) -> Option<ipnet::IpNet> {
+    text.parse().ok()
 }
 
 fn consists_of(text: &str, longest: usize, others: &str) -> bool {

@@ -114,13 +114,13 @@ impl<'a> Rules<'a, '_> {
     fn ranges(&mut self) {
         const FIRST: &str = "network.podCIDR|serviceCIDR";
         const SECOND: &str = "network.dualStack.IPv6podCIDR|IPv6serviceCIDR";
-        let is_v6 = |text: &str| range(text).is_some_and(|(address, _)| address.is_ipv6());
+        let is_v6 = |text: &str| range(text).is_some_and(|it| it.addr().is_ipv6());
         self.text(FIRST, RANGE, |text| range(text).is_some());
         self.text("network.clusterDomain", "a DNS name", |text| is_host(text) && !is_address(text));
         if self.check.since(35) {
             self.one_of("network.primaryAddressFamily", &["", "IPv4", "IPv6"]);
             self.text("network.serviceCIDR", "a range no smaller than /108", |text| {
-                range(text).is_some_and(|(_, prefix)| prefix <= 108)
+                range(text).is_some_and(|it| it.prefix_len() <= 108)
             });
         }
         if self.is_on("network.dualStack.enabled") {
@@ -137,7 +137,7 @@ impl<'a> Rules<'a, '_> {
             }
             if self.check.since(35) {
                 self.text("network.dualStack.IPv6serviceCIDR", "a range no larger than /108", |text| {
-                    range(text).is_some_and(|(_, prefix)| prefix >= 108)
+                    range(text).is_some_and(|it| it.prefix_len() >= 108)
                 });
             }
         } else if self.check.since(34) && is_v6(self.config.pod_cidr()) != is_v6(self.config.service_cidr()) {

@@ -1,4 +1,7 @@
 //! The proxy variables, with the meaning that they have for kubectl and other Go programs.
+//!
+//! The matcher of hyper-util would choose other routes: it knows neither ports nor `*.corp.example`, and takes
+//! `.corp.example` to cover that name itself.
 
 use std::net::IpAddr;
 
@@ -91,13 +94,8 @@ fn covers(entry: &str, host: &str, port: u16) -> bool {
     if entry == "*" {
         return true;
     }
-    if let Some((network, bits)) = entry.split_once('/') {
-        let same_bits = match (ip(network), ip(host)) {
-            (Some(IpAddr::V4(a)), Some(IpAddr::V4(b))) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            (Some(IpAddr::V6(a)), Some(IpAddr::V6(b))) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            _ => return false,
-        };
-        return bits.parse().is_ok_and(|bits: u32| bits <= same_bits);
+    if let Ok(range) = entry.parse::<ipnet::IpNet>() {
+        return ip(host).is_some_and(|address| range.contains(&address));
     }
     let name = match entry.rsplit_once(':').filter(|_| ip(entry).is_none()) {
         Some((name, only)) if only.is_empty() || only == port.to_string() => name.trim_matches(['[', ']']),
