@@ -3,6 +3,7 @@
 
 pub(crate) mod computed;
 mod described;
+#[cfg(target_os = "linux")]
 mod process;
 mod prometheus;
 mod reconciles;
@@ -226,6 +227,7 @@ impl Metrics {
         all.register("workqueue_retries", "Reconciles repeated after a failure", families.retries.clone());
         all.collect(families.running.clone());
         all.collect(families.computed.clone());
+        #[cfg(target_os = "linux")]
         all.collect(process::Process);
         all.register("rest_client_requests", "Requests to the API server", families.requests.clone());
         all.register("leader_election_master_status", "1 while this process leads", families.leader.clone());
