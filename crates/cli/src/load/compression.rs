@@ -1,4 +1,6 @@
 //! The compressions that `docker load` reads.
+//!
+//! niffler would choose the decoder too, but it sets no limit on memory, and reads neither pzstd's output nor padded streams.
 
 use std::io::{self, BufRead, Read};
 

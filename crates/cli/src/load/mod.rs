@@ -81,11 +81,13 @@ async fn load(management: &Management, workers: &[Worker], archive: Archive) -> 
         inputs.push((worker.platform.clone(), input));
         imports.push(worker.import(management, frames));
     }
+    let meter = archive.meter.clone();
     let (done, sent) = tokio::sync::oneshot::channel();
     // With `spawn_blocking`, the process could not exit while a pipe is silent.
     std::thread::spawn(move || drop(done.send(archive.tar().and_then(|tar| send(tar, &mut inputs)))));
+    let sent = async { sent.await?.inspect(|_| meter.finish()) };
     // A worker that fails also breaks its input, and its own error says more.
-    Ok(futures::future::try_join(try_join_all(imports), async { sent.await? }).await?.1)
+    Ok(futures::future::try_join(try_join_all(imports), sent).await?.1)
 }
 
 /// Writes an archive for each platform, and returns the names of the images.

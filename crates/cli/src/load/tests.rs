@@ -351,6 +351,8 @@ fn a_silent_pipe_is_read_later() {
         std::fs::write(&paths[0], oci("amd64", "app:1", &vec![1; 1 << 20]).tar()).unwrap();
     });
     send(archive.tar().unwrap(), &mut [(AMD.to_owned(), Vec::new())]).unwrap();
+    assert_eq!(meter.text(), "Sent 1 MiB");
+    meter.finish();
     assert_eq!(meter.text(), "Sent 1 MiB; unpacking");
 }
 
