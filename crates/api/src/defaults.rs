@@ -1,7 +1,7 @@
 //! Effective values of fields that a user left unset. They are computed where they are used and never written into
 //! the object, so that the spec keeps showing what the user wrote.
 //!
-//! Zero values that older releases stored (empty strings, size `0`, `replicas: 0`) count as unset. So does an image
+//! Zero values in stored specs (empty strings, size `0`, `replicas: 0`) count as unset. So does an image
 //! that equals the default of the schema (H-1): the API server writes that default into every object, so it does not
 //! mean that the user chose it.
 

@@ -373,7 +373,7 @@ pub const KINDS: &[Kind] = &[
         short_names: &["jtr"],
         description: "Requests a token with which nodes join the cluster of a hosted control plane. The token is stored in a \
                       Secret of the same name.",
-        // Earlier releases stored the default `0s`, which an apply can drop. The status keeps the token's expiry, so the
+        // Stored requests have `expiry: 0s` by default, which an apply can drop. The status keeps the token's expiry, so the
         // value may go and come back.
         rules: &[(
             "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || \

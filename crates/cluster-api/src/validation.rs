@@ -17,7 +17,7 @@ pub struct ValidationError {
     pub value: String,
     /// What is wrong and how to correct it.
     pub remedy: String,
-    /// Admission only warns about it, because such an object has worked with an earlier release or will with a later one.
+    /// Admission only warns about it, because stored objects may have this error, or a later release may accept the value.
     #[serde(default)]
     pub tolerated: bool,
 }

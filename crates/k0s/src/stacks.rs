@@ -105,7 +105,7 @@ impl Stacks<'_> {
         )
     }
 
-    /// Whether a script has such commands, also those of an earlier release.
+    /// Whether a script has such commands, in any form that a stored pod template may have.
     pub fn are_held_by(script: &str) -> bool {
         script.contains("/hold.yaml")
     }

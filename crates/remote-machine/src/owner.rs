@@ -37,13 +37,13 @@ impl Owner {
         self.mark.rsplit('/').next().unwrap_or_default()
     }
 
-    /// Whether a mark names this owner. Earlier releases wrote the uid alone.
+    /// Whether a mark names this owner. A stored mark may be the uid alone.
     pub fn is(&self, mark: &str) -> bool {
         mark == self.mark || mark == self.uid
     }
 }
 
-/// Whether a mark was written by an earlier release, as a uid alone. After `clusterctl move` it names nobody any more.
+/// Whether a stored mark is a uid alone. After `clusterctl move` it names nobody any more.
 pub(crate) fn is_bare(mark: &str) -> bool {
     !mark.contains('/')
 }

@@ -106,7 +106,7 @@ impl Snapshots {
         if placement.database().is_object() {
             return placement;
         }
-        // Roles of earlier releases and of hosting clusters need not allow this.
+        // The role in a hosting cluster need not allow this.
         let found = Api::<Namespace>::all(place.client().clone()).get_metadata(namespace).await;
         match found.ok().and_then(|namespace| PodUser::assigned_by(namespace.annotations())) {
             Some(PodUser { user, group }) => placement.with_user(user, group),

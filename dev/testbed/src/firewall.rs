@@ -23,16 +23,9 @@ pub fn rules_of(bridge: &str) -> Vec<String> {
 }
 
 fn ours(saved: &str, bridge: &str) -> Vec<String> {
-    let is_ours = |rule: &&str| match rule.split(' ').collect::<Vec<_>>()[..] {
-        ["INPUT" | "FORWARD", "-i" | "-o", name, ..] => name == bridge,
-        // A test bed that an earlier release has started marks its rules with the tag of their network.
-        _ => bridge.strip_suffix("br").is_some_and(|tag| rule.contains(&format!("--comment {tag} "))),
-    };
-    let of_table = |name| {
-        let rules = table(saved, name).filter_map(|line| line.strip_prefix("-A ")).filter(is_ours);
-        rules.map(move |rule| format!("{rule} -t {name}"))
-    };
-    of_table("filter").chain(of_table("nat")).collect()
+    let is_ours = |rule: &&str| matches!(rule.split(' ').collect::<Vec<_>>()[..], ["INPUT" | "FORWARD", "-i" | "-o", name, ..] if name == bridge);
+    let rules = table(saved, "filter").filter_map(|line| line.strip_prefix("-A ")).filter(is_ours);
+    rules.map(|rule| format!("{rule} -t filter")).collect()
 }
 
 /// Unlike `iptables -S`, this creates no table.
@@ -77,10 +70,7 @@ mod tests {
         let saved = "*filter\n-A FORWARD -i abr -j ACCEPT\n-A FORWARD -i docker0 -j ACCEPT\n\
                      -A ufw-user-input -i abr -j ACCEPT\nCOMMIT\n\
                      *nat\n-A POSTROUTING -m comment --comment a -j MASQUERADE\nCOMMIT\n";
-        assert_eq!(
-            ours(saved, "abr"),
-            ["FORWARD -i abr -j ACCEPT -t filter", "POSTROUTING -m comment --comment a -j MASQUERADE -t nat"]
-        );
+        assert_eq!(ours(saved, "abr"), ["FORWARD -i abr -j ACCEPT -t filter"]);
     }
 
     #[test]

@@ -40,7 +40,7 @@ fn common(backup: &Backup, source: BackupSource) -> impl Iterator<Item = String>
     [of_source, bucket_in_endpoint(&backup.s3), of_zone].into_iter().flatten()
 }
 
-/// Validation reads a time zone only with its schedule, because earlier releases have accepted any other.
+/// Validation reads a time zone only with its schedule, because a stored spec without a schedule may have any.
 fn unused_zone(path: &str, zone: Option<&str>) -> Option<String> {
     let error = Schedule::read_zone(path, zone).err()?;
     Some(format!("{error}; correct it before you turn the schedule on"))

@@ -68,7 +68,7 @@ fn risk_of(mount: &Mount, backend: Backend<'_>) -> Option<&'static str> {
     }
 }
 
-/// A StatefulSet of an earlier release or of Go deletes its PVCs by itself until the manager updates it.
+/// A stored StatefulSet with `whenDeleted: Delete` deletes its PVCs by itself until the manager updates it.
 pub(super) fn of_change(
     spec: &HostedControlPlaneSpec,
     former: &HostedControlPlaneSpec,

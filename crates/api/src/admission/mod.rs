@@ -185,7 +185,7 @@ fn judge<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<
     Ok(verdict)
 }
 
-/// For kinds that released versions admit with any error.
+/// For kinds whose stored objects may have any error, and must stay editable.
 fn only_warn<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<Verdict> {
     let Verdict { refusals, warnings } = judge::<K>(object, former)?;
     Ok(Verdict {

@@ -8,7 +8,7 @@ use super::{VERSION, field_rule, rule, rule_unless};
 const TYPE: &str = "(has(S.storage) && has(S.storage.type) ? S.storage.type : 'etcd')";
 /// The effective number of replicas of a spec called `S`.
 const REPLICAS: &str = "(has(S.replicas) ? S.replicas : 1)";
-/// Whether a spec called `S` has a data source for kine. Older releases stored the placeholder when there was none.
+/// Whether a spec called `S` has a data source for kine. A stored spec may have the placeholder instead.
 const SOURCE: &str = "(has(S.storage) && has(S.storage.kine) && \
     ((has(S.storage.kine.dataSourceSecretName) && S.storage.kine.dataSourceSecretName != '') || \
      (has(S.storage.kine.dataSourceURL) && S.storage.kine.dataSourceURL != '' && \

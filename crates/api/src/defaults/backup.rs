@@ -26,7 +26,7 @@ impl Backup {
     pub fn times(&self) -> Option<Schedule> {
         let read = |text, zone| Schedule::read("spec.backup", text, zone).ok();
         match self.schedule.as_deref() {
-            // Earlier releases have accepted any time zone without a schedule.
+            // A stored spec without a schedule may have any time zone.
             None => read(DAILY, self.time_zone.as_deref()).or_else(|| read(DAILY, None)),
             Some("") => None,
             Some(text) => read(text, self.time_zone.as_deref()),

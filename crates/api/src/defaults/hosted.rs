@@ -44,7 +44,7 @@ pub const MAX_VOLUME_SIZE: &str = "7Gi";
 pub const DEFRAG_SCHEDULE: &str = "0 12 * * *";
 /// Default rule for it.
 pub const DEFRAG_RULE: &str = "dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024";
-/// The value that older releases stored as data source of kine when there was none.
+/// The placeholder that stored specs may have as data source of kine when there is none.
 pub const KINE_PLACEHOLDER: &str = "__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__";
 /// Seconds for which `storage.etcd.replicas` must have been smaller before a member is removed, so that an autoscaler
 /// that changes its mind does not cost a member.
@@ -352,7 +352,7 @@ impl HostedControlPlaneSpec {
         })
     }
 
-    /// The database of kine. The placeholder that older releases stored means none.
+    /// The database of kine. The placeholder in stored specs means none.
     pub fn kine_source(&self) -> KineSource<'_> {
         let kine = self.storage.as_ref().and_then(|storage| storage.kine.as_ref());
         let secret = kine.and_then(|kine| non_empty(kine.data_source_secret_name.as_ref()));

@@ -13,7 +13,7 @@ const PATH: &str =
 pub(super) fn errors(backup: Option<&Backup>, restore: Option<&Restore>) -> Vec<ValidationError> {
     let snapshot = restore.map(|restore| restore.snapshot.as_deref().unwrap_or_default());
     let of_restore = snapshot.and_then(|snapshot| name("spec.restore.snapshot", snapshot, "Snapshot"));
-    // Earlier releases admitted any spec.restore with a warning.
+    // A stored spec may have any spec.restore.
     backup.into_iter().flat_map(Backup::errors).chain(of_restore.map(ValidationError::tolerated)).collect()
 }
 

@@ -1,4 +1,4 @@
-//! What cannot work on Windows (C-86). Earlier releases admitted all of it with a warning, so it is tolerated.
+//! What cannot work on Windows (C-86). Stored configs may have any of it, so it is tolerated.
 
 use bootstrap_data::is_template;
 use cluster_api::ValidationError;

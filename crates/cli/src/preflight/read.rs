@@ -16,7 +16,7 @@ use takeover::preflight::{Inventory, Key, WITHOUT_CONVERSION, needed, to_v1beta2
 use crate::management::{kind, our_kind};
 use crate::object::text;
 
-/// Older releases do not set the second label.
+/// ConfigMaps that older Go releases have stored lack the second label.
 const START_CONFIGS: &str =
     "component=cluster,app.kubernetes.io/component notin (entrypoint,telemetry,control-plane)";
 /// A page of StatefulSets has about 2 MiB.

@@ -2,7 +2,7 @@
 //!
 //! The Secret with the name of the config stays the original, with all records. The others are copies of its data, so
 //! they share its token. A new name is recorded in the same write as the data for the new version. Once the pool has
-//! that name, the record goes: an earlier release points the pool back to the original, and there it must stay.
+//! that name, the record goes, so a stored pool that uses the original stays there.
 
 use std::collections::BTreeMap;
 
@@ -88,7 +88,7 @@ pub fn upkeep(observed: &Observed) -> Vec<Effect<Action<Write>>> {
     let in_use = [facts.status.data_secret_name.as_ref(), pool.data_secret.as_ref()];
     let version = pool::version(facts).unwrap_or_default();
     let records = [
-        // An earlier release replaces the data without this record.
+        // A stored Secret may have current data, and lack this record or have an outdated one.
         (data.inputs == pool::inputs(facts) && data.version.as_ref() != Some(&version))
             .then(|| json!({VERSION_ANNOTATION: version})),
         (data.next.is_some() && in_use == [wanted; 2]).then(|| json!({NEXT_ANNOTATION: null})),

@@ -15,7 +15,7 @@ const OUTDATED: &str = "outdated";
 pub enum Data {
     /// It fits them, or is never replaced.
     Kept,
-    /// An earlier release has made it without recording them. This is to be recorded now.
+    /// The stored Secret has no record of them. This is to be recorded now.
     Unrecorded(String),
     /// They have changed.
     Outdated,

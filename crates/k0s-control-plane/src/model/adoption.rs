@@ -34,7 +34,7 @@ impl OwnMachine {
         self.object.spec.bootstrap.config_ref.is_none()
     }
 
-    /// A deleted Machine that an earlier release has held must still be released.
+    /// A deleted Machine whose stored annotations have our hook must still be released.
     pub fn awaits_adoption(&self) -> bool {
         self.is_hand_made() && !self.has(JOINED_AT) && !(self.object.is_deleting() && self.has(HOOK))
     }

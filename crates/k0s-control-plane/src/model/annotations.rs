@@ -32,8 +32,8 @@ pub const AUDIT_RULES: &str = "k0smotron.io/audit-rules";
 pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
 /// On a Machine: identifies the spec and the Cluster from which it was created.
 pub const CREATED_FROM: &str = "k0smotron.io/created-from";
-/// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. Control planes of
-/// earlier releases do not have it, and get neither (I-21).
+/// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. A control plane whose
+/// stored Machines lack it gets neither (I-21).
 pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
 /// On a Machine: the endpoint for which it was set up, as `host:port`. It is written when the Cluster gets another one.
 pub const FORMER_ENDPOINT: &str = "k0smotron.io/former-endpoint";

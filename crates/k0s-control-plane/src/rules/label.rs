@@ -49,7 +49,7 @@ pub fn value(observed: &Observed) -> &'static str {
     let chosen = metadata.and_then(|it| known(it.labels.get(LABEL_CONTROL_PLANE)?));
     let labelled = observed.machines.iter().filter_map(|it| Some((it, of_machine(it)?)));
     match labelled.max_by_key(|(machine, value)| (machine.created(), *value)) {
-        // Earlier releases ignored the label in the template, so there it counts only once it changes.
+        // A stored Machine's label may differ from that of its template, so there it counts only once it changes.
         Some((newest, value)) => chosen.filter(|_| chosen != of_its_template(newest)).unwrap_or(value),
         None => chosen.unwrap_or_else(|| first_value(observed)),
     }

@@ -143,7 +143,7 @@ pub(super) fn not_ours(found: &Inspection, job: &CleanUp) -> Option<String> {
     match found.owner.as_deref() {
         Some(mark) if job.owner.is(mark) => None,
         // Two kinds of hosts have no mark that names their owner, so the RemoteMachine alone tells it: those that the
-        // Go implementation has bootstrapped, and those that an earlier release has marked before a move to another
+        // Go implementation has bootstrapped, and those whose stored mark is a bare uid from before a move to another
         // management cluster. If k0s is not there, the host was cleaned before, and that could not be reported.
         Some(mark) if is_bare(mark) && job.provisioned => None,
         None if job.provisioned && !job.marked && (!found.services.is_empty() || job.commands.is_some()) => {

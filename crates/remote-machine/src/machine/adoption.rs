@@ -53,7 +53,7 @@ pub(super) fn is_wanted(observed: &Observed) -> bool {
     !observed.touched_host() && (observed.requested(ADOPT) || names_kubeconfig)
 }
 
-/// Earlier releases refused such manifests, and left the host alone when they were deleted. An upgrade must not change
+/// A RemoteMachine whose stored status has a refusal leaves its host alone when it is deleted. An upgrade must not change
 /// that unasked. The refusal keeps its reason, by which the next reconcile recognises it.
 fn earlier_refusal(observed: &Observed) -> Option<Failure> {
     let conditions = &observed.remote.status.as_ref()?.conditions;

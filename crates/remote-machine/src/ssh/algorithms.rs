@@ -4,7 +4,7 @@ use russh::keys::ssh_key::EcdsaCurve;
 use russh::keys::{Algorithm, HashAlg};
 use russh::{AlgorithmKind, Preferred, cipher, kex};
 
-/// The types of host keys. RSA is last, so that a host shows the key that earlier releases have recorded.
+/// The types of host keys. RSA is last, so that a host shows the key whose fingerprint is stored for it.
 pub(super) static HOST_KEYS: [Algorithm; 6] = [
     Algorithm::Ed25519,
     Algorithm::Ecdsa { curve: EcdsaCurve::NistP256 },

@@ -11,7 +11,7 @@ use super::{ISSUED_FOR, KeyFacts, Purpose, Wanted};
 /// user, which may have the same name, type and labels.
 pub(super) const GENERATED_FOR: &str = "k0smotron.io/generated-for";
 
-/// The patches that repair the owners of generated CAs, and mark those that an earlier release has generated.
+/// The patches that repair the owners of generated CAs, and mark stored ones that lack the mark of a generated CA.
 pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Action>> {
     let owner = &wanted.owner;
     let patch = |purpose: Purpose| {

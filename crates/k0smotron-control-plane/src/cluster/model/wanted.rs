@@ -321,8 +321,8 @@ pub fn config_error(error: k0s::ConfigError) -> ValidationError {
     ValidationError::new(format!("spec.k0sConfig.{}", error.path), "", error.why)
 }
 
-/// The k0s configuration of the spec. Its fields are not checked here, because a spec that an earlier release has
-/// recorded must still be followed.
+/// The k0s configuration of the spec. Its fields are not checked here, because the spec in the stored
+/// record may fail newer checks, and must still be followed.
 fn config(spec: &HostedControlPlaneSpec) -> Result<k0s::ClusterConfig, ValidationError> {
     let given = spec.k0s_config.as_ref().map(|config| Value::Object(config.0.clone()));
     k0s::ClusterConfig::from_user(given.as_ref()).map_err(config_error)

@@ -69,7 +69,7 @@ pub(super) fn set_of(
         _ => (String::new(), "OrderedReady"),
     };
     let claims = (component == Component::Etcd || !claims.is_empty()).then_some(claims);
-    // Former releases have set `Delete` (H-74).
+    // A stored StatefulSet may have `Delete` (H-74).
     let retention = (deletes_claims && claims.is_some()).then(|| json!({"whenDeleted": "Retain"}));
     let body = json!({"spec": {
         "replicas": replicas.min(MOST_REPLICAS),

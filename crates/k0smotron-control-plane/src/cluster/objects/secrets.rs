@@ -18,7 +18,7 @@ use crate::cluster::model::labels::{Component, Origin};
 use crate::cluster::model::wanted::Wanted;
 
 /// Annotation of a generated CA: the CAs are copied for kept PVCs at once, and not only at a rollout or the deletion.
-/// Those of former releases lack it, so that a manager upgrade writes nothing.
+/// Stored CAs without it do not get it, so that a manager upgrade writes nothing.
 pub(in crate::cluster) const KEEP_WITH_DATA: &str = "k0smotron.io/keep-with-data";
 
 /// The Secret of a CA, or of the key pair for service accounts.

@@ -117,7 +117,7 @@ pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Temp
         // A cluster that wakes up has no pod that would restart.
         if held_back || (same && !is(live, RENDERED, &rendered) && live.fact.replicas > 0) {
             let mut kept = Template::of(live);
-            // Former releases have not recorded the data source, which is one of the inputs.
+            // A stored StatefulSet may lack the record of the data source, which is one of the inputs.
             if is(live, INPUTS, &inputs) {
                 kept.annotations.extend(annotations.remove_entry(DATA_SOURCE));
             }

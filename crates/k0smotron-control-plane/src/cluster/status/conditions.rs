@@ -260,7 +260,7 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
         return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
     }
     let known = seen.known_config();
-    // Older managers recorded no port, and an upgrade must not make their clusters look stalled.
+    // A stored status may have no port, and an upgrade must not make its cluster look stalled.
     let is_chosen = |port: i32| chosen_agent_port(seen, &situation.wanted) == Some(port);
     if known.as_ref().is_some_and(|known| known.digest == digest && known.agent_port.is_none_or(is_chosen)) {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));

@@ -2,7 +2,7 @@
 w=
 if [ -s "$H/owner" ]; then read -r w < "$H/owner"
 else
-  # Earlier releases marked runs only, with the uid of the machine; the host belongs to the one that began last.
+  # A host without that mark may have marks of runs, with the uid of the machine; it belongs to the one that began last.
   o=$(ls -t "$W"/run/*/owner 2>/dev/null | head -n 1)
   if [ -n "$o" ]; then read -r w < "$o"
   elif [ "$LOCKED" = no ] && [ -s "$L" ]; then

@@ -38,7 +38,7 @@ fn due(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Option<Stri
     let failing = current
         .find(|pod| pod.fact.has_exited() || pod.fact.unready_since.or(pod.created).is_some_and(is_late))?;
     let mounted = seen.secret(failing.fact.config.as_ref()?)?.annotation(DYNAMIC_PART).map(str::to_owned);
-    // Former releases have not recorded it.
+    // A stored config Secret may lack that annotation.
     let mounted = mounted.or_else(|| Some(seen.known_config()?.digest));
     Some(config::dynamic_part(wanted).1).filter(|digest| mounted.as_ref() != Some(digest))
 }

@@ -102,7 +102,7 @@ pub fn ready_versions(seen: &Observed) -> impl Iterator<Item = Version> {
     })
 }
 
-/// The last message, if it had this cause. Earlier managers have left only the message, with one of these texts.
+/// The last message, if it had this cause. A stored status without `upgradeBlockedBy` has only one of these texts.
 fn was_blocked<'a>(seen: &'a Observed, cause: &str, texts: &[&str]) -> Option<&'a String> {
     let blocked = seen.status.conditions.iter().filter(|condition| condition.reason == UPGRADE_BLOCKED);
     blocked.map(|condition| &condition.message).find(|message| match &seen.status.upgrade_blocked_by {

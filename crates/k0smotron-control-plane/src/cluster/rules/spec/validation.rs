@@ -91,8 +91,8 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
     if errors.is_empty() { Ok(wanted) } else { Err(errors) }
 }
 
-/// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the control
-/// plane was created by an older release, which did not record the network.
+/// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the stored
+/// StatefulSet has no record of the network.
 fn changed_network(seen: &Observed, wanted: &Wanted<'_>) -> Option<Vec<ValidationError>> {
     let network: Value = serde_json::from_str(seen.control_plane.as_ref()?.annotation(NETWORK)?).ok()?;
     let made_with = k0s::ClusterConfig::from_user(Some(&json!({"spec": {"network": network}}))).ok()?;

@@ -93,7 +93,7 @@ pub fn lacking_an_owner(seen: &Observed) -> Option<&Seen<SecretFact>> {
     copy(seen).filter(|copy| !seen.deleting && owners(seen).any(|claim| !owns(claim, copy)))
 }
 
-/// Whether pods are being replaced. What a former release lacks is added then, so that a manager upgrade writes nothing.
+/// Whether pods are being replaced. Stored CAs without a copy get one then, so that a manager upgrade writes nothing.
 pub(in crate::cluster) fn replaces_pods(seen: &Observed) -> bool {
     let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
     seen.origin.served().is_some()

@@ -1,8 +1,8 @@
 //! Which PVCs stay when their cluster is deleted.
 //!
 //! Kubernetes deletes the PVCs that a deleted StatefulSet owns. Whether it owns them depends on its retention policy,
-//! which the StatefulSet controller follows. Ours own none (H-74), but one of a former release may still have
-//! its policy, because an invalid spec is not applied. So the policy is corrected first.
+//! which the StatefulSet controller follows. Ours own none (H-74), but a stored one may still have
+//! `whenDeleted: Delete`, because an invalid spec is not applied. So the policy is corrected first.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
