@@ -21,7 +21,7 @@ pub use control_plane::RANDOM_LETTERS;
 pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;
-pub use routing::{PROXY_IMAGE, ROUTING_PORT, Routing};
+pub use routing::{PROXY_IMAGE, Routing};
 pub use tunnel::{FRPC_IMAGE, FRPS_IMAGE};
 
 fn non_empty(text: Option<&String>) -> Option<&str> {

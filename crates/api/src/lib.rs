@@ -54,13 +54,13 @@ pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerCon
 pub use free_form::FreeForm;
 pub use hosted::{
     HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,
-    K0smotronControlPlaneStatus, K0smotronControlPlaneTemplate,
+    K0smotronControlPlaneTemplate,
 };
 pub use image::Image;
 pub use join_token_request::{JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
-pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineSpec, PooledRemoteMachineStatus};
-pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplate};
-pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplate};
+pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineStatus};
+pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterTemplate};
+pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineTemplate};
 pub use schedule::Schedule;
 pub use sensitive::Sensitive;
 pub use size::{check_size, is_too_large_to_decode};

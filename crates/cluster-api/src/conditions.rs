@@ -3,9 +3,9 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
 /// On a Cluster: its infrastructure is provisioned.
-pub const INFRASTRUCTURE_READY: &str = "InfrastructureReady";
+pub(crate) const INFRASTRUCTURE_READY: &str = "InfrastructureReady";
 /// On a Cluster: its control plane accepts requests.
-pub const CONTROL_PLANE_INITIALIZED: &str = "ControlPlaneInitialized";
+pub(crate) const CONTROL_PLANE_INITIALIZED: &str = "ControlPlaneInitialized";
 /// The object is paused: controllers leave it alone.
 pub const PAUSED: &str = "Paused";
 /// The controller could do its work.
@@ -14,8 +14,6 @@ pub const RECONCILED: &str = "Reconciled";
 pub const READY: &str = "Ready";
 /// On a Machine: it has been ready for long enough.
 pub const AVAILABLE: &str = "Available";
-/// On a Machine: it matches the spec of its owner, which writes this condition.
-pub const UP_TO_DATE: &str = "UpToDate";
 /// On a Machine: its Node is ready.
 pub const NODE_READY: &str = "NodeReady";
 /// On a Machine: it has passed its MachineHealthCheck.
@@ -27,14 +25,8 @@ pub const DELETING: &str = "Deleting";
 
 /// Reason of [`DELETING`]: a pre-drain hook holds the Machine.
 pub const WAITING_FOR_PRE_DRAIN_HOOK: &str = "WaitingForPreDrainHook";
-/// Reason of [`DELETING`]: the Node is being drained.
-pub const DRAINING_NODE: &str = "DrainingNode";
-/// Reason of [`DELETING`]: volumes are still attached to the Node.
-pub const WAITING_FOR_VOLUME_DETACH: &str = "WaitingForVolumeDetach";
 /// Reason of [`DELETING`]: the Node is drained, and only pre-terminate hooks hold the Machine.
 pub const WAITING_FOR_PRE_TERMINATE_HOOK: &str = "WaitingForPreTerminateHook";
-/// Reason of [`DELETING`]: the infrastructure machine is being deleted.
-pub const WAITING_FOR_INFRASTRUCTURE_DELETION: &str = "WaitingForInfrastructureDeletion";
 
 /// The condition of that type, if there is one.
 pub fn find<'a>(conditions: &'a [Condition], type_: &str) -> Option<&'a Condition> {

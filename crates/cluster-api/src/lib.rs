@@ -15,15 +15,15 @@ pub mod kstatus;
 pub mod machine;
 pub mod names;
 mod object;
-pub mod ownership;
+mod ownership;
 pub mod reason;
 pub mod reference;
-pub mod sets;
+mod sets;
 mod text;
 pub mod tracking;
-pub mod validation;
+mod validation;
 
-pub use cluster::{ApiEndpoint, Cluster, ClusterNetwork, ClusterSpec, ClusterStatus};
+pub use cluster::{ApiEndpoint, Cluster, ClusterNetwork};
 pub use machine::{Bootstrap, Machine, MachineAddress, MachineDeprecated, MachineSpec, MachineStatus};
 pub use ownership::{
     cluster_name, cluster_name_label, cluster_owner, is_paused, machine_owner, machine_pool_owner,

@@ -8,8 +8,6 @@ pub const LABEL_CONTROL_PLANE: &str = "cluster.x-k8s.io/control-plane";
 pub const LABEL_CONTROL_PLANE_NAME: &str = "cluster.x-k8s.io/control-plane-name";
 /// Label: the MachineDeployment of a worker Machine.
 pub const LABEL_DEPLOYMENT_NAME: &str = "cluster.x-k8s.io/deployment-name";
-/// Label: the MachineSet of a worker Machine.
-pub const LABEL_SET_NAME: &str = "cluster.x-k8s.io/set-name";
 /// Label: the MachinePool of a worker Machine.
 pub const LABEL_POOL_NAME: &str = "cluster.x-k8s.io/pool-name";
 /// Label: the object is part of a managed topology.
@@ -65,11 +63,7 @@ pub const ANNOTATION_BLOCK_MOVE: &str = "clusterctl.cluster.x-k8s.io/block-move"
 /// Annotation: the object is deleted because it was moved to another management cluster, so nothing outside may be
 /// cleaned up.
 pub const ANNOTATION_DELETE_FOR_MOVE: &str = "clusterctl.cluster.x-k8s.io/delete-for-move";
-/// Annotation on CRDs: clusterctl does not check that the name follows the naming rule of Cluster API.
-pub const ANNOTATION_SKIP_CRD_NAME_CHECK: &str = "clusterctl.cluster.x-k8s.io/skip-crd-name-preflight-check";
 
-/// Finalizer of Cluster API on a Cluster.
-pub const FINALIZER_CLUSTER: &str = "cluster.cluster.x-k8s.io";
 /// Finalizer of Cluster API on a Machine.
 pub const FINALIZER_MACHINE: &str = "machine.cluster.x-k8s.io";
 /// The finalizer of an object that is deleted with `--cascade=orphan`, until it owns nothing any more.

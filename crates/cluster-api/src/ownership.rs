@@ -3,10 +3,7 @@
 //! Owners are compared by group and kind but not by version, because Cluster API writes owner references with
 //! different versions.
 
-use kube::{
-    ResourceExt,
-    core::{ObjectMeta, Resource},
-};
+use kube::{ResourceExt, core::ObjectMeta};
 
 use crate::{
     GROUP,
@@ -73,11 +70,6 @@ pub fn is_paused(cluster: Option<&Cluster>, object: &ObjectMeta) -> bool {
     pause_cause(cluster, object).is_some()
 }
 
-/// Whether this Cluster owns the object.
-pub fn is_owned_by_cluster(metadata: &ObjectMeta, cluster: &Cluster) -> bool {
-    cluster_owner(metadata).is_some_and(|owner| Some(owner.uid) == cluster.meta().uid.as_deref())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -106,7 +98,7 @@ mod tests {
 
     #[test]
     fn a_paused_cluster_pauses_its_objects_and_is_named_as_the_cause() {
-        let mut cluster = Cluster::new("one", crate::ClusterSpec::default());
+        let mut cluster = Cluster::new("one", crate::cluster::ClusterSpec::default());
         cluster.spec.paused = Some(true);
         let cause = pause_cause(Some(&cluster), &ObjectMeta::default());
         assert_eq!(cause.as_deref(), Some("Cluster one has spec.paused: true"));

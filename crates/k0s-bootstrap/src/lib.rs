@@ -17,7 +17,7 @@ pub mod worker;
 pub use host::Options;
 
 /// Label on a Node: the name of its Machine.
-pub const MACHINE_NAME_LABEL: &str = "k0smotron.io/machine-name";
+pub(crate) const MACHINE_NAME_LABEL: &str = "k0smotron.io/machine-name";
 
 /// Whether the infrastructure of a Machine is a RemoteMachine.
 fn is_remote(machine: &cluster_api::Machine) -> bool {

@@ -215,16 +215,6 @@ impl ClusterConfig {
         Value::Object(self.cut(&NODE_LOCAL).rest)
     }
 
-    /// The ClusterConfig object `kube-system/k0s` of the workload cluster, without the values at `paths` (H-16).
-    pub fn dynamic_object(&self, paths: &[&str]) -> Value {
-        json!({
-            "apiVersion": API_VERSION,
-            "kind": KIND,
-            "metadata": { "name": "k0s", "namespace": crate::names::SYSTEM_NAMESPACE },
-            "spec": self.cut(paths).rest,
-        })
-    }
-
     /// `spec.network.serviceCIDR` or the default of k0s.
     pub fn service_cidr(&self) -> &str {
         self.text("network.serviceCIDR").unwrap_or("10.96.0.0/12")

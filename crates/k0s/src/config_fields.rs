@@ -43,13 +43,6 @@ impl ClusterConfig {
     }
 }
 
-/// The first errors in the names and types under `spec`, including names that k0s would ignore.
-pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
-    let mut check = Check { is_strict: true, ..Check::new(version) };
-    check.keys("spec.", spec, SPEC, Some(Flaw::Shape));
-    check.found.into_iter().filter(|(flaw, _)| *flaw == Flaw::Shape).map(|(_, error)| error).collect()
-}
-
 /// Gives the known fields of a whole configuration their usual letter case. k0s reads them in any case, but our values
 /// must replace those of the user, and the ClusterConfig object in a cluster drops fields in another case.
 pub(crate) fn respell(config: &mut Map<String, Value>) {
@@ -86,13 +79,12 @@ fn respell_value(value: &mut Value, type_: &Type) {
 
 struct Check<'a> {
     version: &'a Version,
-    is_strict: bool,
     found: Vec<(Flaw, ConfigError)>,
 }
 
 impl<'a> Check<'a> {
     fn new(version: &'a Version) -> Self {
-        Self { version, is_strict: false, found: Vec::new() }
+        Self { version, found: Vec::new() }
     }
 
     fn since(&self, minor: u32) -> bool {
@@ -144,7 +136,7 @@ impl<'a> Check<'a> {
             || path.starts_with("spec.network.")
             || (path.starts_with("spec.api.") && self.since(30));
         if let Some(flaw) = flaw {
-            let flaw = if is_ignored && !self.is_strict { Flaw::Doubt } else { flaw };
+            let flaw = if is_ignored { Flaw::Doubt } else { flaw };
             self.report(flaw, path, format!("k0s {} does not know this field; {remedy}", self.version));
         }
     }
@@ -240,6 +232,12 @@ pub(crate) fn type_of(value: &Value) -> &'static str {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
+        let mut check = Check::new(version);
+        check.keys("spec.", spec, SPEC, Some(Flaw::Shape));
+        check.found.into_iter().map(|(_, error)| error).collect()
+    }
 
     fn errors(spec: &Value, version: &str) -> Vec<String> {
         unknown_fields(spec.as_object().unwrap(), &version.parse().unwrap())

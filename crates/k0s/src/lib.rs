@@ -49,7 +49,7 @@ pub use autopilot::{
 pub use bootstrap_secret::{CONTROLLER_USAGES, JOIN_LOG, JOIN_WITHDRAWN, bootstrap_secret};
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
-pub use config_fields::{Flaw, is_host, unknown_fields};
+pub use config_fields::{Flaw, is_host};
 pub use config_patch::{apply_config_patch, config_patch};
 pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled, is_disabled};
 pub use controllers::{

@@ -1,7 +1,5 @@
 //! Names, paths and ports of k0s.
 
-/// The image of k0s without a tag.
-pub const IMAGE: &str = "quay.io/k0sproject/k0s";
 /// The install script.
 pub const INSTALL_SCRIPT: &str = "https://get.k0s.sh";
 /// The default directory of the binary.
@@ -18,25 +16,14 @@ pub const WORKER_SERVICE: &str = "k0sworker";
 pub const KUBELET_VERSION_VARIABLE: &str = "K0SMOTRON_KUBELET_VERSION";
 /// The default path of the configuration, also in pods.
 pub const CONFIG_PATH: &str = "/etc/k0s/k0s.yaml";
-/// This file exists once a worker has joined. From then on k0s reads no token.
-pub const KUBELET_CONFIG: &str = "/var/lib/k0s/kubelet.conf";
 /// The kubeconfig for administrators on a controller.
 pub const ADMIN_KUBECONFIG: &str = "/var/lib/k0s/pki/admin.conf";
-/// Manifests that k0s applies. Each subdirectory is a stack.
-pub const MANIFESTS_DIR: &str = "/var/lib/k0s/manifests";
-/// Names of stacks that k0s ignores or uses itself.
-pub const RESERVED_STACKS: [&str; 6] =
-    ["autopilot", "api-config", "etcd-member", "helm", "bootstraprbac", "windows"];
 /// The default port of the Kubernetes API.
 pub const API_PORT: u16 = 6443;
 /// The default port at which controllers join (`spec.api.k0sApiPort`).
 pub const JOIN_PORT: u16 = 9443;
-/// The default port for konnectivity agents.
-pub const KONNECTIVITY_PORT: u16 = 8132;
 /// The namespace of join tokens, worker configurations and the ClusterConfig object.
-pub const SYSTEM_NAMESPACE: &str = "kube-system";
-/// The namespace of the Leases.
-pub const LEASE_NAMESPACE: &str = "kube-node-lease";
+pub(crate) const SYSTEM_NAMESPACE: &str = "kube-system";
 
 /// The key pairs that all controllers of a cluster share: the suffix of their Secret, and the files of the public and
 /// the private half in the directory `pki`. k0s replaces both halves if one is missing.
@@ -91,11 +78,6 @@ pub fn architecture(machine: &str) -> Option<&'static str> {
 /// The URL of the binary for Linux.
 pub fn binary_url(version: &crate::Version, architecture: &str) -> String {
     format!("https://get.k0sproject.io/{version}/k0s-{version}-{architecture}")
-}
-
-/// The URL of the checksums of a release. A line there is `<hex> *<file>`.
-pub fn checksums_url(version: &crate::Version) -> String {
-    format!("https://github.com/k0sproject/k0s/releases/download/{}/sha256sums.txt", version.in_url())
 }
 
 fn in_dir(dir: Option<&str>, file: &str) -> String {

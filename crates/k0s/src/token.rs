@@ -89,11 +89,6 @@ impl BootstrapToken {
         Self::new(id, &draw(SECRET_LENGTH, &mut fill))
     }
 
-    /// Only a new id.
-    pub fn generate_id(mut fill: impl FnMut(&mut [u8])) -> String {
-        draw(ID_LENGTH, &mut fill)
-    }
-
     /// Reads `<id>.<secret>`.
     pub fn parse(text: &str) -> Result<Self, TokenError> {
         let (id, secret) = text.split_once('.').ok_or(TokenError::Id)?;

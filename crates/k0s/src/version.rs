@@ -82,18 +82,13 @@ impl Version {
 
     /// With `+k0s.<build>` if the suffix is missing.
     #[must_use]
-    pub fn completed_like(&self, build: u32) -> Self {
+    pub(crate) fn completed_like(&self, build: u32) -> Self {
         Self { build: Some(self.build.unwrap_or(build)), ..self.clone() }
     }
 
     /// `v1.36.3-k0s.2`, for image tags and label values, which cannot contain `+`.
     pub fn dashed(&self) -> String {
         self.written("-k0s.", "-")
-    }
-
-    /// `v1.36.3%2Bk0s.2`, for the path of a URL.
-    pub fn in_url(&self) -> String {
-        self.to_string().replace('+', "%2B")
     }
 
     /// `1.36`, as in the names of worker configurations.

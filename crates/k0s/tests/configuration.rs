@@ -119,14 +119,12 @@ fn h16_the_object_in_the_workload_cluster_lacks_the_static_part() {
         "api": { "port": 1 }, "konnectivity": { "agentPort": 2 },
         "network": { "serviceCIDR": "10.0.0.0/16", "calico": { "mtu": 1400 } }, "images": { "repository": "r" }
     } }));
-    let object = config.dynamic_object(&STATIC);
-    assert_eq!(object["metadata"], json!({ "name": "k0s", "namespace": "kube-system" }));
     assert_eq!(
-        object["spec"],
+        json!(config.cut(&STATIC).rest),
         json!({ "network": { "calico": { "mtu": 1400 } }, "images": { "repository": "r" } })
     );
-    let on_machines = config.dynamic_object(&NODE_LOCAL);
-    assert_eq!(on_machines["spec"]["konnectivity"], json!({ "agentPort": 2 }));
+    let on_machines = config.cut(&NODE_LOCAL).rest;
+    assert_eq!(on_machines["konnectivity"], json!({ "agentPort": 2 }));
 }
 
 #[test]

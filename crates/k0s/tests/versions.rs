@@ -154,10 +154,6 @@ fn urls_and_file_names_are_those_that_k0s_publishes() {
         names::binary_url(&version, "arm64"),
         "https://get.k0sproject.io/v1.36.3+k0s.2/k0s-v1.36.3+k0s.2-arm64"
     );
-    assert_eq!(
-        names::checksums_url(&version),
-        "https://github.com/k0sproject/k0s/releases/download/v1.36.3%2Bk0s.2/sha256sums.txt"
-    );
     assert_eq!(names::architecture("aarch64"), Some("arm64"));
     assert_eq!(names::architecture("riscv64"), None);
     assert_eq!(names::worker_config_map(None, &version), "worker-config-default-1.36");

@@ -285,7 +285,7 @@ impl Flags {
     }
 
     /// Checks the durations of the lease. With others, two managers could lead at the same time.
-    pub fn lease_times(&self) -> anyhow::Result<()> {
+    pub(crate) fn lease_times(&self) -> anyhow::Result<()> {
         let (duration, deadline) = (self.leader_elect_lease_duration, self.leader_elect_renew_deadline);
         let retry = self.leader_elect_retry_period;
         if duration.subsec_nanos() != 0 {
@@ -301,7 +301,7 @@ impl Flags {
     }
 
     /// The log filter. `--zap-log-level` overrides `--v`, which overrides `--log-level`.
-    pub fn log_filter(&self) -> String {
+    pub(crate) fn log_filter(&self) -> String {
         match self.zap_log_level.as_str() {
             "" => self.operator.v.map_or_else(|| self.log_level.clone(), crate::log::of_verbosity),
             "debug" => "debug".into(),
@@ -315,7 +315,7 @@ impl Flags {
     }
 
     /// The format of log lines. `--zap-encoder` overrides `--log-format`.
-    pub fn log_format(&self) -> LogFormat {
+    pub(crate) fn log_format(&self) -> LogFormat {
         match self.zap_encoder.as_str() {
             "console" => LogFormat::Text,
             "json" => LogFormat::Json,

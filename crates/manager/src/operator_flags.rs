@@ -86,7 +86,7 @@ pub fn with_fixed_name(argument: OsString) -> OsString {
 }
 
 /// Whether this is a flag of the operator about controllers or metrics, of which the runtime extension has none.
-pub fn is_for_controllers(argument: &str) -> bool {
+pub(crate) fn is_for_controllers(argument: &str) -> bool {
     const OTHERS: [&str; 7] = [
         "max-concurrent-reconciles",
         "sync-period",

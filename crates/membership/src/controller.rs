@@ -110,7 +110,7 @@ impl<'a> Controller<'a> {
     }
 
     /// Whether it is alive and nothing is about to end that.
-    pub fn is_reliable(&self) -> bool {
+    pub(crate) fn is_reliable(&self) -> bool {
         let unprotected = self.is_deleting() && (!self.machine.hook || self.machine.skip_leave);
         self.is_alive() && !self.is_leaving() && !self.updating && !unprotected
     }
@@ -153,7 +153,7 @@ impl MachineFact {
     }
 
     /// A Machine that was released without having joined goes on trying until its host is stopped.
-    pub fn may_join_until(&self) -> Option<Timestamp> {
+    pub(crate) fn may_join_until(&self) -> Option<Timestamp> {
         let (Record::Joining(since), false) = (self.record, self.hook) else { return None };
         self.deletion?.since.max(since.checked_add(self.join_timeout).ok()?).checked_add(SHUTDOWN).ok()
     }

@@ -142,7 +142,7 @@ impl<'a> Members<'a> {
 
     /// Whether a voter may leave now. There must be a quorum before, while and after it leaves. One that may still work
     /// also waits for a join that is under way, and does not leave the cluster more than one controller short.
-    pub fn may_remove(&self, leaver: &Controller) -> Result<(), Cause> {
+    pub(crate) fn may_remove(&self, leaver: &Controller) -> Result<(), Cause> {
         if self.facts.storage == Storage::Local {
             return Err(Cause::OnlyCopy(leaver.name()));
         }

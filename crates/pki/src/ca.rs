@@ -100,7 +100,7 @@ impl Ca {
 
     /// The certificate of the CA without the rest of a chain, in PEM format. A kubeconfig has it as
     /// `certificate-authority-data`.
-    pub fn certificate_pem(&self) -> &str {
+    pub(crate) fn certificate_pem(&self) -> &str {
         &self.pem
     }
 
@@ -125,7 +125,7 @@ impl Ca {
     }
 
     /// Whether its private key is known.
-    pub fn can_sign(&self) -> bool {
+    pub(crate) fn can_sign(&self) -> bool {
         self.key.is_some()
     }
 

@@ -241,7 +241,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     /// The objects of a namespace that have these labels, read from the API server, sorted by name.
-    pub async fn list_live(
+    pub(crate) async fn list_live(
         &self,
         namespace: &str,
         labels: &[(&str, &str)],

@@ -31,7 +31,7 @@ pub fn seed() -> u64 {
 }
 
 /// `base` plus a random part, at most a quarter of it, so that what has failed together is not tried again together.
-pub fn jittered(base: Duration) -> Duration {
+pub(crate) fn jittered(base: Duration) -> Duration {
     // 256 steps are enough for that.
     let part = u32::from(seed().to_le_bytes()[0]);
     base + base / 4 * part / 255

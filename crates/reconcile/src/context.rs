@@ -331,7 +331,7 @@ impl Context {
     }
 
     /// Ends a cache that nobody needs any more, for example because its API version is not served.
-    pub fn end_cache<F: Clone + Send + Sync + 'static>(&self, cache: &Cache<F>) {
+    pub(crate) fn end_cache<F: Clone + Send + Sync + 'static>(&self, cache: &Cache<F>) {
         cache.end();
         lock(&self.0.typed)
             .retain(|_, known| known.downcast_ref::<Cache<F>>().is_none_or(|known| !known.has_ended()));

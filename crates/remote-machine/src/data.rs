@@ -112,7 +112,7 @@ impl Payload {
     }
 
     /// The words of private files. They are not shown when a command prints them.
-    pub fn secret_words(&self) -> Vec<&str> {
+    pub(crate) fn secret_words(&self) -> Vec<&str> {
         /// Shorter words are too common to be secrets.
         const SHORTEST: usize = 12;
         // The bootstrap script is private too, but its words are those of commands, which appear in error messages.

@@ -37,7 +37,7 @@ pub enum Role {
 
 impl Role {
     /// The role that follows from the kind of the Machine's bootstrap config.
-    pub fn of_config(kind: &str) -> Option<Self> {
+    pub(crate) fn of_config(kind: &str) -> Option<Self> {
         match kind {
             "K0sControllerConfig" => Some(Self::Controller),
             "K0sWorkerConfig" => Some(Self::Worker),
@@ -84,7 +84,7 @@ impl CleanUpFacts {
     }
 
     /// The facts of a k0s that is installed already, from the command line of its service.
-    pub fn of_service(command: &str) -> Self {
+    pub(crate) fn of_service(command: &str) -> Self {
         let words = service_words(command);
         Self {
             role: words.get(1).and_then(|word| Role::parse(word)),
@@ -97,7 +97,7 @@ impl CleanUpFacts {
 
     /// Completed by the command line of the service, if the bootstrap data did not show how k0s is installed.
     #[must_use]
-    pub fn or_of_service(self, command: Option<&str>) -> Self {
+    pub(crate) fn or_of_service(self, command: Option<&str>) -> Self {
         match command.map(Self::of_service) {
             Some(service) if self.k0s.is_none() && self.reset_args.is_empty() => {
                 Self { role: self.role.or(service.role), files: self.files, ..service }
@@ -123,7 +123,7 @@ impl CleanUpFacts {
     }
 
     /// The directory of the kubelet, if it is not in the data directory; else empty.
-    pub fn kubelet_dir(&self) -> &str {
+    pub(crate) fn kubelet_dir(&self) -> &str {
         self.option("--kubelet-root-dir").unwrap_or_default()
     }
 

@@ -63,7 +63,7 @@ impl Reason {
     ];
 
     /// The reason of the condition `BootstrapExecSucceeded`, with its explanation for users.
-    pub fn of_condition(self) -> cluster_api::Reason {
+    pub(crate) fn of_condition(self) -> cluster_api::Reason {
         match self {
             Self::MissingFields => reasons::MISSING_FIELDS,
             Self::UnsupportedField => reasons::UNSUPPORTED_FIELD,

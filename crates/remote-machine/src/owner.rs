@@ -33,7 +33,7 @@ impl Owner {
     }
 
     /// The uid that the object had when it got the host.
-    pub fn first_uid(&self) -> &str {
+    pub(crate) fn first_uid(&self) -> &str {
         self.mark.rsplit('/').next().unwrap_or_default()
     }
 

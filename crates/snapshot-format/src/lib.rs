@@ -35,7 +35,7 @@ pub const MAX_SIZE: u64 = 5 << 30;
 pub const OPENSSL_ARGUMENTS: &str = "enc -d -aes-256-ctr -pbkdf2 -md sha256";
 
 /// Refuses a format that this release cannot read.
-pub fn check_format(format: u32) -> Result<(), Failure> {
+pub(crate) fn check_format(format: u32) -> Result<(), Failure> {
     if [FORMAT, EXTENDED].contains(&format) {
         return Ok(());
     }

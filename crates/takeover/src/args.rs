@@ -31,7 +31,7 @@ fn split(item: &str) -> Option<Vec<Word>> {
 }
 
 /// The fields, such as `args[1]`, that would mean something else in a cluster that Go has not created.
-pub fn relying_on_shell(spec: HostSpec<'_>) -> Vec<String> {
+pub(crate) fn relying_on_shell(spec: HostSpec<'_>) -> Vec<String> {
     if spec.shell_expansion.is_some() {
         return Vec::new();
     }

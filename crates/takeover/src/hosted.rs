@@ -64,7 +64,7 @@ impl Record {
 }
 
 /// The manifest volumes that Go generates and we do not. Each has a ConfigMap and a folder of the same name.
-pub fn manifest_folders(cluster: &str) -> [String; 2] {
+pub(crate) fn manifest_folders(cluster: &str) -> [String; 2] {
     ["endpoint", "ingress"].map(|what| format!("kmc-{cluster}-{what}"))
 }
 

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::Lease;
 
 /// Go's identity is a host name, an underscore and a UUID. Ours ends in plain hexadecimal digits.
-pub fn is_go_identity(holder: &str) -> bool {
+pub(crate) fn is_go_identity(holder: &str) -> bool {
     holder.rsplit_once('_').is_some_and(|(_, id)| id.split('-').map(str::len).eq([8, 4, 4, 4, 12]))
 }
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub const KEPT: &str = "k0smotron.io/kept-tunnel";
 
 /// Whether the token Secret of a running tunnel, which has these keys, is Go's.
-pub fn is_of_go(keys: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
+pub(crate) fn is_of_go(keys: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
     keys.into_iter().all(|key| key.as_ref() != TUNNEL_MANIFEST)
 }
 

@@ -26,7 +26,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use tokio::sync::watch;
 
-pub use convert::review as convert;
+pub(crate) use convert::review as convert;
 pub use server::Server;
 pub use trust::OwnCertificate;
 

@@ -74,15 +74,6 @@ impl fmt::Debug for WorkloadCluster {
     }
 }
 
-/// The result of an apply.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Applied {
-    /// The API server has accepted it.
-    Done,
-    /// The API server has refused it as invalid.
-    Refused,
-}
-
 impl WorkloadCluster {
     pub(crate) fn new(cluster: Key, client: Client) -> Self {
         let state = State { used: clock::instant(), health: Health::Unknown, lost: false, was_slow: false };

@@ -6,18 +6,11 @@ use reconcile::FieldManager;
 use serde_json::{Value, json};
 
 use crate::tokens::KUBE_SYSTEM;
-use crate::{Applied, Reach, WorkloadCluster, from_go, initial_config, rejection};
+use crate::{Reach, WorkloadCluster, from_go, initial_config, rejection};
 
 impl WorkloadCluster {
     /// Server-side apply of the ClusterConfig. `spec` contains all fields that we own there, so a field that was applied
-    /// before and is missing now is removed.
-    pub async fn apply_cluster_config(&self, spec: Value) -> Reach<Applied> {
-        self.offer_cluster_config(spec)
-            .await
-            .map(|answer| answer.map_or(Applied::Refused, |()| Applied::Done))
-    }
-
-    /// The same, with the cause of a rejection.
+    /// before and is missing now is removed. A rejection comes with its cause.
     pub async fn offer_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
         let mut object =
             DynamicObject::new("k0s", &resource()).within(KUBE_SYSTEM).data(json!({"spec": spec}));

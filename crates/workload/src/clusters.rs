@@ -190,7 +190,7 @@ impl WorkloadClusters {
     }
 
     /// The Nodes of a workload cluster as last seen. `who` is sent to `wake` whenever they change, until
-    /// [`WorkloadClusters::leave_nodes`]. If the workload cluster cannot be reached, it is tried again with back-off,
+    /// [`WorkloadClusters::forget`]. If the workload cluster cannot be reached, it is tried again with back-off,
     /// and `who` is also sent when that changes.
     pub fn follow_nodes(
         &self,
@@ -222,11 +222,6 @@ impl WorkloadClusters {
     /// somebody follows them.
     pub async fn read_controllers(&self, workload: &WorkloadCluster) -> Reach<Controllers> {
         Box::pin(controllers::read(workload, self.0.controllers.seen(workload))).await
-    }
-
-    /// `who` waits no longer for the Nodes of this cluster.
-    pub fn leave_nodes(&self, cluster: &Key, who: &Key, wake: &UnboundedSender<Key>) {
-        self.0.nodes.leave(cluster, who, wake);
     }
 
     /// `who` was deleted, so it waits for no cluster any more.

@@ -70,7 +70,7 @@ impl<T: Followed> Watches<T> {
     }
 
     /// `who` waits no longer. If nobody else does, the watch ends.
-    pub(crate) fn leave(&self, cluster: &Key, who: &Key, wake: &UnboundedSender<Key>) {
+    fn leave(&self, cluster: &Key, who: &Key, wake: &UnboundedSender<Key>) {
         let mut all = self.all();
         let Some(following) = all.get_mut(cluster) else { return };
         following.interested.retain(|(key, sender)| !(key == who && sender.same_channel(wake)));

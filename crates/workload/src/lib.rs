@@ -44,7 +44,7 @@ mod worker_config;
 
 pub use access::{Access, Checks, is_local};
 pub use answers::Bounded;
-pub use cluster::{Applied, WorkloadCluster};
+pub use cluster::WorkloadCluster;
 pub use clusters::WorkloadClusters;
 pub use content::{ContentDigests, REFERENCED_CONTENT};
 pub use controllers::MOST_TARGETS;

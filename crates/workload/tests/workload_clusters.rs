@@ -90,7 +90,7 @@ async fn a_workload_cluster_is_found_by_its_kubeconfig_and_its_nodes_are_watched
     // A status update of the kubelet changes nothing that is kept, and triggers nobody.
     let update = json!({"status": {"conditions": [{"type": "MemoryPressure", "status": "False"}]}});
     nodes.patch_status("n1", &PatchParams::default(), &Patch::Merge(update)).await?;
-    workloads.leave_nodes(&cluster, &who, &wake);
+    workloads.forget(&who, &wake);
     nodes.delete("n1", &DeleteParams::default()).await?;
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(triggers.try_recv().is_err(), "triggered although nobody waits");

@@ -409,7 +409,7 @@ impl HostedControlPlaneSpec {
     }
 
     /// The Secret that the user named in `certificateRefs` for a purpose.
-    pub fn own_certificate_secret(&self, purpose: crate::hosted::CertificateType) -> Option<&str> {
+    pub(crate) fn own_certificate_secret(&self, purpose: crate::hosted::CertificateType) -> Option<&str> {
         let reference = self.certificate_refs.iter().find(|reference| reference.type_ == purpose)?;
         non_empty(reference.name.as_ref())
     }

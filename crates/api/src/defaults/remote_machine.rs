@@ -102,7 +102,7 @@ pub struct Deadlines {
 
 impl Timeouts {
     /// The time limits, with defaults where none is set.
-    pub fn effective(&self) -> Deadlines {
+    pub(crate) fn effective(&self) -> Deadlines {
         let seconds = |wanted: Option<i32>, default: u64| {
             let wanted =
                 wanted.and_then(|seconds| u64::try_from(seconds).ok()).filter(|seconds| *seconds > 0);

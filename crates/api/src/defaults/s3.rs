@@ -13,7 +13,7 @@ impl S3 {
     }
 
     /// The same as a URL. Consoles often show only the host.
-    pub fn endpoint_url(&self) -> Option<String> {
+    pub(crate) fn endpoint_url(&self) -> Option<String> {
         let text = self.own_endpoint()?;
         Some(if text.contains("://") { text.to_owned() } else { format!("https://{text}") })
     }

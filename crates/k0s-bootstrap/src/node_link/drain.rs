@@ -66,8 +66,8 @@ fn c98_only_a_deleted_machine_whose_node_has_been_silent_for_ten_minutes_skips_i
             "status": {"conditions": [condition("RemoteConnectionProbe", "True", "ProbeSucceeded", reachable)]},
         }))
         .unwrap();
-        let machine = super::MachineFacts::new(&machine, Some(&cluster), None);
-        !super::plan(&Observed {
+        let machine = super::observe::MachineFacts::new(&machine, Some(&cluster), None);
+        !super::plan::plan(&Observed {
             now: "2026-01-01T12:00:00Z".parse().unwrap(),
             machine,
             nodes: Some(workload::Reach::Yes(Vec::new())),

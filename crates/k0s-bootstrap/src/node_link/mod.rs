@@ -26,10 +26,8 @@ use reconcile::{Cache, Change, Context, Controller, FieldManager, Key, Plan, Rec
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::{SecretFact, WorkloadClusters};
 
-pub use act::Action;
-pub use decide::{Step, Strength, Wait, decide};
-pub use observe::{MachineFacts, Observed};
-pub use plan::plan;
+pub(crate) use act::Action;
+pub(crate) use observe::Observed;
 
 /// Settings of this controller.
 #[derive(Clone, Debug)]
@@ -43,7 +41,7 @@ pub struct Options {
 }
 
 /// The controller.
-pub struct NodeLink {
+pub(crate) struct NodeLink {
     clusters: Cache<Cluster>,
     pools: Option<Cache<MachinePool>>,
     workloads: WorkloadClusters,

@@ -4,6 +4,9 @@ use reconcile::Effect;
 use serde_json::{Value, json};
 use workload::Reach;
 
+use super::decide::{Step, Wait, decide};
+use super::observe::MachineFacts;
+use super::plan::plan;
 use super::*;
 
 fn node(name: &str, provider_id: Option<&str>, label: Option<&str>, address: &str) -> Value {

@@ -156,7 +156,7 @@ pub enum Deletion {
 }
 
 /// The next step of a deletion, which needs neither a valid spec nor the workload cluster.
-pub fn deletion(seen: &Observed) -> Deletion {
+pub(crate) fn deletion(seen: &Observed) -> Deletion {
     if !seen.has_finalizer {
         Deletion::Done
     } else if seen.orphans() {

@@ -14,7 +14,7 @@ pub mod observe;
 pub mod plan;
 pub mod rules;
 pub mod situation;
-pub mod status;
+pub(crate) mod status;
 #[cfg(test)]
 mod tests;
 

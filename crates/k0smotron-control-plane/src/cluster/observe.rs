@@ -54,11 +54,9 @@ use super::rules::spec::validation;
 use super::rules::storage::loss::{self, Loss};
 use super::rules::storage::{claims, data_volume};
 
-pub use super::model::observed::{
-    FollowedSpec, ForeignObject, MissingPods, Observed, RefusedExpansion, RefusedSuccessor, Request,
-    WorkloadFacts, count,
-};
-pub use super::model::storage::Source;
+pub use super::model::observed::Observed;
+pub(crate) use super::model::observed::Request;
+pub(crate) use super::model::storage::Source;
 pub(super) use recovery::has_control_plane;
 
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.

@@ -48,8 +48,6 @@ use super::status::{self, events};
 use action::Action;
 use objects::{declare, open};
 
-pub use super::rules::address::exposure::FORMER_SERVICE;
-
 /// A plan of this controller.
 pub type ClusterPlan = Plan<HostedClusterStatus, Action>;
 

@@ -2,7 +2,7 @@
 
 mod before;
 mod blockers;
-pub mod former_routes;
+pub(crate) mod former_routes;
 mod pods;
 mod quorum;
 mod templates;
@@ -218,7 +218,7 @@ impl<'a> Situation<'a> {
     }
 
     /// What the k0s configuration needs to know of the Service, once it is known.
-    pub fn discovered(&self) -> Option<Discovered<'_>> {
+    pub(crate) fn discovered(&self) -> Option<Discovered<'_>> {
         let (endpoint, service) = (self.endpoint()?, self.service?);
         let spec = self.wanted.spec;
         let ports = if self.wanted.node_ports_are_chosen() {
@@ -243,12 +243,12 @@ impl<'a> Situation<'a> {
     }
 
     /// The same for restored PVCs, if it differs.
-    pub fn rebound_record(&self) -> Option<Record> {
+    pub(crate) fn rebound_record(&self) -> Option<Record> {
         owners::rebound(self.seen, self.record()?)
     }
 
     /// The name of the config Secret that follows from the spec.
-    pub fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
+    pub(crate) fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
         let more = self.source().unwrap_or_default().to_owned()
             + &correction::of(self.seen, &self.wanted).unwrap_or_default();
         let hash =
@@ -306,19 +306,19 @@ impl<'a> Situation<'a> {
     }
 
     /// Whether the live StatefulSet of the control plane follows the current spec.
-    pub fn control_plane_applied(&self) -> bool {
+    pub(crate) fn control_plane_applied(&self) -> bool {
         let (Some(live), Some(template)) = (&self.seen.control_plane, &self.template) else { return false };
         !template.is_new && live.annotation(INPUTS) == template.annotations.get(INPUTS).map(String::as_str)
     }
 
     /// Whether all control plane pods are Ready and have the template that follows from the spec.
-    pub fn is_rolled_out(&self) -> bool {
+    pub(crate) fn is_rolled_out(&self) -> bool {
         let pods = count(self.seen.pods.len());
         !self.templates_held_back && pods > 0 && self.updated_replicas() == pods && self.seen.ready() == pods
     }
 
     /// How many control plane pods run the current revision.
-    pub fn updated_replicas(&self) -> i32 {
+    pub(crate) fn updated_replicas(&self) -> i32 {
         let Some(set) = &self.seen.control_plane else { return 0 };
         if !self.control_plane_applied() || !set.fact.current {
             return 0;

@@ -35,14 +35,13 @@ use reconcile::{
     Referred, Triggers,
 };
 
-pub use decide::{Step, decide};
-pub use observe::Observed;
+pub(crate) use observe::Observed;
 
 const GROUP: &str = "controlplane.cluster.x-k8s.io";
 const KIND: &str = "K0smotronControlPlane";
 
 /// The controller.
-pub struct ControlPlanes {
+pub(crate) struct ControlPlanes {
     client: kube::Client,
     clusters: Cache<Cluster>,
     hosted: Cache<HostedCluster>,

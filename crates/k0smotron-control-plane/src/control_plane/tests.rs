@@ -2,9 +2,9 @@
 
 mod deletion;
 
+use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, HostedFacts, InfrastructureFacts, Observed};
 use super::plan::plan;
-use super::{Step, decide};
 use api::hosted::{HostedClusterStatus, HostedEndpoint};
 use cluster_api::cluster::{ApiEndpoint, ClusterNetwork, NetworkRanges};
 use cluster_api::contract::{Contract, InfrastructureCluster};

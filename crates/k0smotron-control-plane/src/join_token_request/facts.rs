@@ -85,7 +85,7 @@ pub struct ClusterFacts {
 
 impl ClusterFacts {
     /// The key of the certificate in [`Self::ca_secret`].
-    pub fn ca_key(&self) -> &'static str {
+    pub(crate) fn ca_key(&self) -> &'static str {
         if self.remote { api::records::KUBECONFIG_CA_KEY } else { cluster_api::names::SECRET_KEY_CERTIFICATE }
     }
 }
@@ -232,7 +232,7 @@ impl RequestFacts {
     }
 
     /// The Cluster that it names.
-    pub fn cluster_key(&self) -> Key {
+    pub(crate) fn cluster_key(&self) -> Key {
         Key::new(&*self.cluster_namespace, &*self.spec.cluster_name)
     }
 }

@@ -25,11 +25,8 @@ use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use reconcile::{Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Triggers};
 use workload::{SecretFact, WorkloadClusters};
 
-pub use act::Action;
-pub use decide::{Refusal, Step, Wait, decide};
-pub use facts::{ClusterFacts, ClusterToken, RequestFacts, TokenSecretFacts};
-pub use observe::Observed;
-pub use plan::plan;
+pub(crate) use act::Action;
+pub(crate) use observe::Observed;
 pub(crate) use token::is_revoked;
 
 /// The finalizer, as in the Go implementation.
@@ -49,7 +46,7 @@ pub struct Options {
 }
 
 /// The controller.
-pub struct JoinTokens {
+pub(crate) struct JoinTokens {
     client: kube::Client,
     workloads: WorkloadClusters,
     clusters: Cache<HostedCluster>,

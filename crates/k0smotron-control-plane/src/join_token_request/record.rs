@@ -12,7 +12,7 @@ use super::token::NEVER;
 
 impl Observed {
     /// The Cluster that this reconcile is about.
-    pub fn cluster_key(&self) -> Key {
+    pub(crate) fn cluster_key(&self) -> Key {
         match &self.cluster {
             Some(cluster) => Key::new(&*cluster.namespace, &*cluster.name),
             None => self.request.cluster_key(),
@@ -39,12 +39,12 @@ impl Observed {
     }
 
     /// The id that our Secret names. The workload cluster must confirm it, because users can write the Secret.
-    pub fn claimed(&self) -> Option<&str> {
+    pub(crate) fn claimed(&self) -> Option<&str> {
         self.secret.as_ref().filter(|secret| secret.ours && self.granted)?.id.as_deref()
     }
 
     /// The Secret has the recorded token.
-    pub fn holds_token(&self) -> bool {
+    pub(crate) fn holds_token(&self) -> bool {
         let with_text = self.secret.as_ref().filter(|secret| secret.ours && secret.text.is_some());
         with_text.is_some_and(|secret| secret.id.is_some() && secret.id.as_deref() == self.recorded())
     }
@@ -57,7 +57,7 @@ impl Observed {
     }
 
     /// The next look at a valid token is when it expires.
-    pub fn until_end(&self) -> Next {
+    pub(crate) fn until_end(&self) -> Next {
         let left = self.expires().and_then(|end| Duration::try_from(end.duration_since(self.now)).ok());
         left.map_or(Next::OnChange, Next::In)
     }

@@ -8,6 +8,9 @@ use reconcile::{ConditionStatus, Effect, Next};
 use serde_json::{Value, json};
 use workload::Reach;
 
+use super::decide::{Refusal, Step, decide};
+use super::facts::TokenSecretFacts;
+use super::plan::plan;
 use super::*;
 
 /// A request whose token is recorded and about to be issued.

@@ -49,7 +49,7 @@ impl Proxies {
     }
 
     /// Whether `NO_PROXY` covers this URL.
-    pub fn exempts(&self, url: &Uri) -> bool {
+    pub(crate) fn exempts(&self, url: &Uri) -> bool {
         let (host, port) = (host(url), url.port_u16().unwrap_or(if is_plain(url) { 80 } else { 443 }));
         self.exempt.split(',').any(|entry| covers(entry.trim(), &host, port))
     }

@@ -33,9 +33,7 @@ use reconcile::{
     Cache, Context, Controller, Entry, FieldManager, Key, OptionalKind, Plan, Reconcile, Triggers,
 };
 
-pub use decide::{Step, decide};
-pub use observe::{ClusterFacts, Observed};
-pub use plan::plan;
+pub(crate) use observe::Observed;
 
 use crate::pool::in_namespace;
 use observe::TemplateName;

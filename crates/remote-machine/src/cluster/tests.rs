@@ -1,6 +1,9 @@
 use api::remote_cluster::ClusterInitialization;
 use reconcile::Condition;
 
+use super::decide::{Step, decide};
+use super::observe::ClusterFacts;
+use super::plan::plan;
 use super::*;
 
 fn observed(remote: &serde_json::Value, cluster: impl Into<Option<ClusterFacts>>) -> Observed {

@@ -330,7 +330,7 @@ impl Observed {
     }
 
     /// Whether the RemoteMachine has our finalizer.
-    pub fn has_finalizer(&self) -> bool {
+    pub(crate) fn has_finalizer(&self) -> bool {
         self.remote.metadata.finalizers.iter().flatten().any(|one| one == FINALIZER)
     }
 

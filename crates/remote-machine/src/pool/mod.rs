@@ -24,8 +24,9 @@ use reconcile::{Cache, Change, Context, Controller, Entry, FieldManager, Key, Pl
 use tokio::sync::{Semaphore, mpsc};
 
 use crate::tasks::Tasks;
-pub use decide::{Step, decide};
-pub use inventory::HostState;
+pub(crate) use decide::Step;
+pub(crate) use decide::decide;
+pub(crate) use inventory::HostState;
 use inventory::{Endpoint, is_bound, is_reserved_for, is_same_host};
 pub use observe::Observed;
 pub use plan::plan;

@@ -207,7 +207,7 @@ impl Live {
     }
 
     /// No more input follows.
-    pub async fn finish_input(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn finish_input(&mut self) -> Result<(), Failure> {
         self.channel.eof().await.map_err(|_| self.lost.clone())
     }
 }

@@ -15,8 +15,9 @@ mod rsa;
 mod shared;
 mod user_key;
 
-pub use connection::{Connection, Live, Output, Target, fingerprint_of};
+pub use connection::{Connection, Target, fingerprint_of};
+pub(crate) use connection::{Live, Output};
 pub(crate) use host_key::pins_of;
-pub use host_key::{HostKeysError, Trust, pins};
+pub use host_key::{Trust, pins};
 pub use jump::{Jump, fingerprint_of_jump_host};
-pub use user_key::{UserKey, UserKeyError};
+pub use user_key::UserKey;

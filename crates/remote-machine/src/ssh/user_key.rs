@@ -72,7 +72,7 @@ impl UserKey {
     }
 
     /// `ssh-ed25519` ...
-    pub fn algorithm(&self) -> String {
+    pub(crate) fn algorithm(&self) -> String {
         match &self.kind {
             Kind::Other(key) => key.algorithm().to_string(),
             Kind::Rsa(_) => "ssh-rsa".into(),

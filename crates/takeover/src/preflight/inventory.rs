@@ -154,7 +154,7 @@ impl Inventory {
     }
 
     /// Whether a group is served, but not in v1beta2.
-    pub fn lacks_v1beta2(&self, group: &str) -> bool {
+    pub(crate) fn lacks_v1beta2(&self, group: &str) -> bool {
         self.groups.get(group).is_some_and(|all| all.iter().all(|it| it != "v1beta2"))
     }
 }

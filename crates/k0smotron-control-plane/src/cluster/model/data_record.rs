@@ -162,7 +162,7 @@ impl DataRecord {
 
 impl Origin {
     /// The prefix of its keys in an etcd of its own.
-    pub fn etcd_prefix(&self) -> &str {
+    pub(crate) fn etcd_prefix(&self) -> &str {
         self.annotations.get(ETCD_PREFIX).filter(|it| !it.is_empty()).unwrap_or(&self.name)
     }
 }

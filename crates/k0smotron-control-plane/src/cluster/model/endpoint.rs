@@ -16,12 +16,12 @@ pub struct Endpoint {
 
 impl Endpoint {
     /// `host:port`, with brackets around an IPv6 address.
-    pub fn host_and_port(&self) -> String {
+    pub(crate) fn host_and_port(&self) -> String {
         host_and_port(&self.host, self.port)
     }
 }
 
 /// `host:port`, with brackets around an IPv6 address.
-pub fn host_and_port(host: &str, port: u16) -> String {
+pub(crate) fn host_and_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

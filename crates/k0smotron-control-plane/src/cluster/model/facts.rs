@@ -19,9 +19,11 @@ use super::labels::{CLUSTER_UID, OURS};
 use super::names::{of_root_owner, ordinal};
 use super::routes::Port;
 
-pub use api::auxiliary_pod::main_container;
-pub use pods::{PodFact, config_secret, pod, pod_problem};
-pub use workload::{SecretFact, data_digest};
+pub(crate) use api::auxiliary_pod::main_container;
+pub use pods::{PodFact, config_secret};
+pub(crate) use pods::{pod, pod_problem};
+pub use workload::SecretFact;
+pub(crate) use workload::data_digest;
 
 /// A StatefulSet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -63,7 +65,7 @@ impl SetFact {
     }
 
     /// Its volume claim templates.
-    pub fn claim_templates(&self) -> Vec<Value> {
+    pub(crate) fn claim_templates(&self) -> Vec<Value> {
         serde_json::from_str(&self.claims).unwrap_or_default()
     }
 
@@ -97,7 +99,7 @@ impl SetFact {
 
 /// Reads a StatefulSet.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
+pub(crate) fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
     let mut template = spec["template"].to_string();
     // It is the largest thing that is kept of a cluster.
@@ -135,7 +137,7 @@ impl ServiceFact {
 
     /// Whether its load balancer has addresses in both IP families; `None` if it has no address, or the Service has one
     /// family.
-    pub fn has_both_families(&self) -> Option<bool> {
+    pub(crate) fn has_both_families(&self) -> Option<bool> {
         let addresses = || self.balancers.iter().filter_map(|address| address.parse::<IpAddr>().ok());
         let first = addresses().next().filter(|_| self.cluster_ips.len() > 1)?;
         Some(addresses().any(|other| other.is_ipv6() != first.is_ipv6()))
@@ -144,7 +146,7 @@ impl ServiceFact {
 
 /// Reads a Service.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
+pub(crate) fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
     let ports = list(&spec["ports"]);
     let node_port = |port: &Value| {
@@ -180,7 +182,7 @@ pub struct ConfigMapFact {
 
 /// Reads a ConfigMap.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
+pub(crate) fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
     let Some(data) = object.data["data"].as_object() else { return Ok(ConfigMapFact::default()) };
     let members = data.get("members.json").map(text);
     let keys = data.keys().filter(|key| members.is_some() && *key != "members.json").cloned().collect();
@@ -217,7 +219,7 @@ pub struct ClaimFact {
 
 /// Reads a PVC.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
+pub(crate) fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
     let condition =
         |type_: &str| list(&status["conditions"]).find(|one| one["type"] == type_ && one["status"] == "True");
@@ -250,7 +252,7 @@ pub struct BudgetFact {
 
 /// Reads one.
 #[allow(clippy::unnecessary_wraps)] // the signature that a cache needs
-pub fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
+pub(crate) fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
     let is_generated = object.labels().contains_key(CLUSTER_UID);
     let selector = object.data.pointer_mut("/spec/selector").filter(|_| !is_generated).map(Value::take);
     Ok(BudgetFact { selector: selector.and_then(|selector| serde_json::from_value(selector).ok()) })
@@ -288,7 +290,7 @@ fn is_ipv6(address: &str) -> bool {
 
 /// Reads a node.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
+pub(crate) fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
     let status = &object.data["status"];
     let ready = list(&status["conditions"]).find(|one| one["type"] == "Ready");
     let of = |type_: &str, fits: fn(&str) -> bool| {
@@ -348,7 +350,7 @@ impl<F: Clone> Seen<F> {
 }
 
 /// The name of the `k0smotron.io` Cluster that an owner is or stands for.
-pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
+pub(crate) fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
     if owner.kind == "ConfigMap" {
         return of_root_owner(&owner.name);
     }
@@ -358,7 +360,7 @@ pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
 
 impl<F> Seen<F> {
     /// From an object that no cache has.
-    pub fn uncached(object: &impl kube::Resource, fact: F) -> Self {
+    pub(crate) fn uncached(object: &impl kube::Resource, fact: F) -> Self {
         Self::with_metadata(object.meta().clone(), fact)
     }
 
@@ -387,7 +389,7 @@ impl<F> Seen<F> {
     }
 
     /// Its name without that.
-    pub fn stem(&self) -> &str {
+    pub(crate) fn stem(&self) -> &str {
         self.name.rsplit_once('-').map_or("", |(stem, _)| stem)
     }
 

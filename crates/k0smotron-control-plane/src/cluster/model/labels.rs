@@ -13,13 +13,13 @@ use super::names::Names;
 pub use api::records::CLUSTER_UID;
 
 /// The prefix of all labels and annotations of k0smotron.
-pub const OURS: &str = "k0smotron.io/";
+pub(crate) const OURS: &str = "k0smotron.io/";
 /// The finalizer of a Cluster.
-pub const FINALIZER: &str = "k0smotron.io/finalizer";
+pub(crate) const FINALIZER: &str = "k0smotron.io/finalizer";
 /// Label: what an object is for.
-pub const COMPONENT: &str = "app.kubernetes.io/component";
+pub(crate) const COMPONENT: &str = "app.kubernetes.io/component";
 /// Selects every object of hosted control planes. Users cannot override this label.
-pub const WATCHED: &str = "component in (cluster,etcd)";
+pub(crate) const WATCHED: &str = "component in (cluster,etcd)";
 
 /// The value of [`COMPONENT`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,7 +117,7 @@ impl Origin {
     }
 
     /// Selects control plane pods. It contains no label of the user, because a change of that would restart pods (H-5).
-    pub fn control_plane_selector(&self) -> BTreeMap<String, String> {
+    pub(crate) fn control_plane_selector(&self) -> BTreeMap<String, String> {
         if let Some(selector) = self.go.as_ref().and_then(|go| go.control_plane.clone()) {
             return selector;
         }
@@ -127,7 +127,7 @@ impl Origin {
     }
 
     /// Labels of control plane pods.
-    pub fn control_plane_pod(&self) -> BTreeMap<String, String> {
+    pub(crate) fn control_plane_pod(&self) -> BTreeMap<String, String> {
         let mut labels = self.control_plane_selector();
         labels.entry(COMPONENT.to_owned()).or_insert_with(|| "control-plane".to_owned());
         labels.entry(LABEL_CLUSTER_NAME.to_owned()).or_insert_with(|| self.name.clone());
@@ -135,12 +135,12 @@ impl Origin {
     }
 
     /// Selects etcd pods.
-    pub fn etcd_selector(&self) -> BTreeMap<String, String> {
+    pub(crate) fn etcd_selector(&self) -> BTreeMap<String, String> {
         self.go.as_ref().and_then(|go| go.etcd.clone()).unwrap_or_else(|| self.selector("etcd"))
     }
 
     /// Labels of etcd pods.
-    pub fn etcd_pod(&self) -> BTreeMap<String, String> {
+    pub(crate) fn etcd_pod(&self) -> BTreeMap<String, String> {
         let mut labels = self.etcd_selector();
         labels.entry(COMPONENT.to_owned()).or_insert_with(|| "etcd".to_owned());
         labels
@@ -148,7 +148,7 @@ impl Origin {
 
     /// The annotations of the cluster that are copied to its Service and its Ingress, where they configure load
     /// balancers (H-6).
-    pub fn service_annotations(&self) -> BTreeMap<String, String> {
+    pub(crate) fn service_annotations(&self) -> BTreeMap<String, String> {
         const NOT_COPIED: [&str; 2] = [OURS, "cluster.x-k8s.io/"];
         let mut copied = self.annotations.clone();
         copied.retain(|key, _| !NOT_COPIED.iter().any(|prefix| key.starts_with(prefix)) && !is_tracking(key));
@@ -203,7 +203,7 @@ impl Origin {
     }
 
     /// A generated object with these labels and annotations.
-    pub fn object_with(
+    pub(crate) fn object_with(
         &self,
         (api_version, kind): (&str, &str),
         name: &str,

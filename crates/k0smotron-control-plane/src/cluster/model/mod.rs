@@ -1,27 +1,27 @@
 //! Layer 1: what is observed and what is wanted, as plain data.
 
-pub mod attempt;
-pub mod data_record;
+pub(crate) mod attempt;
+pub(crate) mod data_record;
 pub mod endpoint;
-pub mod etcd_certificates;
+pub(crate) mod etcd_certificates;
 pub mod facts;
-pub mod hosting;
+pub(crate) mod hosting;
 pub mod labels;
-pub mod members;
+pub(crate) mod members;
 pub mod names;
-pub mod observed;
-pub mod ownership;
-pub mod placement;
-pub mod quorum;
-pub mod quota;
-pub mod record;
-pub mod recovery;
-pub mod routes;
-pub mod served;
-pub mod space;
-pub mod storage;
-pub mod tuned;
-pub mod unpacked;
+pub(crate) mod observed;
+pub(crate) mod ownership;
+pub(crate) mod placement;
+pub(crate) mod quorum;
+pub(crate) mod quota;
+pub(crate) mod record;
+pub(crate) mod recovery;
+pub(crate) mod routes;
+pub(crate) mod served;
+pub(crate) mod space;
+pub(crate) mod storage;
+pub(crate) mod tuned;
+pub(crate) mod unpacked;
 pub mod wanted;
 
-pub use api::quantity;
+pub(crate) use api::quantity;

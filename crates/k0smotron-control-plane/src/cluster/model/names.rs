@@ -4,7 +4,7 @@ use cluster_api::names::{LABEL_LIMIT, is_dns_label};
 use md5::{Digest, Md5};
 
 /// Where k0s keeps its sqlite database.
-pub const SQLITE_DATA: &str = "/var/lib/k0s/db";
+pub(crate) const SQLITE_DATA: &str = "/var/lib/k0s/db";
 
 /// The longest name of a StatefulSet. The names of its pods add an ordinal, those of its revisions a hash.
 const SET_LIMIT: usize = 52;
@@ -12,7 +12,7 @@ const SET_LIMIT: usize = 52;
 const HASH_DIGITS: usize = 5;
 
 /// `x` if it has at most `limit` bytes, else its beginning and five digits of its MD5.
-pub fn short(x: &str, limit: usize) -> String {
+pub(crate) fn short(x: &str, limit: usize) -> String {
     if x.len() <= limit {
         return x.to_owned();
     }
@@ -25,24 +25,24 @@ pub fn short(x: &str, limit: usize) -> String {
 }
 
 /// `x` shortened to a DNS label.
-pub fn label(x: &str) -> String {
+pub(crate) fn label(x: &str) -> String {
     short(x, LABEL_LIMIT)
 }
 
 /// `x` shortened to the name of a StatefulSet.
-pub fn set(x: &str) -> String {
+pub(crate) fn set(x: &str) -> String {
     short(x, SET_LIMIT)
 }
 
 /// The Secret with the record of a StatefulSet that is being replaced.
-pub fn replaced(set: &str) -> String {
+pub(crate) fn replaced(set: &str) -> String {
     format!("{set}-replaced")
 }
 
 const ROOT_OWNER: &str = "-root-owner";
 
 /// The cluster whose root owner has this name.
-pub fn of_root_owner(name: &str) -> Option<String> {
+pub(crate) fn of_root_owner(name: &str) -> Option<String> {
     name.strip_suffix(ROOT_OWNER).map(str::to_owned)
 }
 
@@ -59,7 +59,7 @@ impl Names {
     }
 
     /// The Secrets that record its StatefulSets while they are replaced.
-    pub fn replaced_sets(&self) -> [String; 2] {
+    pub(crate) fn replaced_sets(&self) -> [String; 2] {
         [self.etcd(), self.control_plane()].map(|set| replaced(&set))
     }
 
@@ -70,7 +70,7 @@ impl Names {
 
     /// Whether the Secret of this name is in the management cluster, wherever the pods run. The last valid spec is,
     /// because it decides which Secrets are read there.
-    pub fn is_in_management_cluster(&self, secret: &str) -> bool {
+    pub(crate) fn is_in_management_cluster(&self, secret: &str) -> bool {
         secret == self.secret("kubeconfig") || secret == self.accepted_spec()
     }
 
@@ -90,12 +90,12 @@ impl Names {
     }
 
     /// The headless Service of etcd, for its members.
-    pub fn etcd_peers(&self) -> String {
+    pub(crate) fn etcd_peers(&self) -> String {
         label(&format!("kmc-{}-etcd", self.cluster))
     }
 
     /// The Service of etcd for API servers.
-    pub fn etcd_clients(&self) -> String {
+    pub(crate) fn etcd_clients(&self) -> String {
         label(&format!("kmc-{}-etcd-client", self.cluster))
     }
 
@@ -105,12 +105,12 @@ impl Names {
     }
 
     /// The ConfigMap with the record of the data.
-    pub fn data_record(&self) -> String {
+    pub(crate) fn data_record(&self) -> String {
         label(&format!("kmc-{}-data", self.cluster))
     }
 
     /// The headless Service of NATS, for its replicas.
-    pub fn nats_peers(&self) -> String {
+    pub(crate) fn nats_peers(&self) -> String {
         label(&format!("kmc-{}-nats", self.cluster))
     }
 
@@ -120,7 +120,7 @@ impl Names {
     }
 
     /// A Secret with one revision of the k0s configuration, which pods mount.
-    pub fn config_revision(&self, hash: &str) -> String {
+    pub(crate) fn config_revision(&self, hash: &str) -> String {
         format!("{}-{hash}", short(&format!("kmc-{}-config", self.cluster), LABEL_LIMIT - 1 - hash.len()))
     }
 
@@ -145,7 +145,7 @@ impl Names {
     }
 
     /// The Secret with their client certificate.
-    pub fn metrics_client(&self) -> String {
+    pub(crate) fn metrics_client(&self) -> String {
         self.secret("metrics-client")
     }
 
@@ -155,12 +155,12 @@ impl Names {
     }
 
     /// The TLSRoute to the port of this name.
-    pub fn tls_route(&self, port: &str) -> String {
+    pub(crate) fn tls_route(&self, port: &str) -> String {
         label(&format!("kmc-{}-{port}", self.cluster))
     }
 
     /// The Secret with certificate and manifest of the proxy on workers.
-    pub fn worker_proxy(&self) -> String {
+    pub(crate) fn worker_proxy(&self) -> String {
         self.secret("ingress-haproxy")
     }
 
@@ -175,7 +175,7 @@ impl Names {
     }
 
     /// The volume of a generated manifest.
-    pub fn own_volume(&self, what: &str) -> String {
+    pub(crate) fn own_volume(&self, what: &str) -> String {
         label(&format!("kmc-{}-{what}", self.cluster))
     }
 
@@ -195,12 +195,12 @@ impl Names {
 }
 
 /// The ordinal of a pod or PVC of a StatefulSet.
-pub fn ordinal(pod: &str) -> Option<i32> {
+pub(crate) fn ordinal(pod: &str) -> Option<i32> {
     pod.rsplit_once('-')?.1.parse().ok()
 }
 
 /// The name of the volume of a mount, which follows from its path.
-pub fn mount_volume(path: &str) -> String {
+pub(crate) fn mount_volume(path: &str) -> String {
     let plain = path.trim_start_matches('/').replace('/', "-");
     if is_dns_label(&plain) {
         return plain;

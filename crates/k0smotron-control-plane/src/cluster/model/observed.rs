@@ -305,7 +305,7 @@ impl Observed {
     }
 
     /// Why pods cannot be created.
-    pub fn pod_refusal(&self) -> Option<String> {
+    pub(crate) fn pod_refusal(&self) -> Option<String> {
         Some(self.missing_pods.as_ref()?.refusals.join("; ")).filter(|why| !why.is_empty())
     }
 
@@ -320,17 +320,17 @@ impl Observed {
     }
 
     /// Why the configuration with this digest could not be applied. Failures of other configurations do not matter.
-    pub fn push_failure(&self, digest: &str) -> Option<&PushFailure> {
+    pub(crate) fn push_failure(&self, digest: &str) -> Option<&PushFailure> {
         self.push_failed.as_ref().filter(|failure| failure.digest == digest)
     }
 
     /// Whether it has failed and the next attempt is not due yet.
-    pub fn push_waits(&self, digest: &str) -> bool {
+    pub(crate) fn push_waits(&self, digest: &str) -> bool {
         self.push_failure(digest).is_some_and(|failure| failure.again > self.now)
     }
 
     /// What was applied last in the workload cluster, as far as this process or the status knows.
-    pub fn known_config(&self) -> Option<DynamicConfigStatus> {
+    pub(crate) fn known_config(&self) -> Option<DynamicConfigStatus> {
         self.pushed.clone().or_else(|| self.status.dynamic_config.clone())
     }
 }

@@ -22,17 +22,17 @@ impl Origin {
     }
 
     /// Whether a user has given up the data of this very Cluster, and no pod has served since.
-    pub fn starts_empty(&self) -> bool {
+    pub(crate) fn starts_empty(&self) -> bool {
         self.mark().is_some_and(|mark| mark.uid == self.uid && mark.pod.is_empty())
     }
 
     /// Whether a user lets it start on the volumes of a former cluster of its name.
-    pub fn reuses_volumes(&self) -> bool {
+    pub(crate) fn reuses_volumes(&self) -> bool {
         self.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true")
     }
 
     /// The value of the annotation for this pod.
-    pub fn served_by(&self, pod: &str) -> String {
+    pub(crate) fn served_by(&self, pod: &str) -> String {
         format!("{}/{}/{pod}", self.name, self.uid)
     }
 

@@ -238,12 +238,12 @@ impl<'a> Wanted<'a> {
     }
 
     /// Whether NATS runs in the control plane pods.
-    pub fn runs_nats(&self) -> bool {
+    pub(crate) fn runs_nats(&self) -> bool {
         self.storage.runs_nats()
     }
 
     /// Whether deleting a pod deletes the data of the cluster.
-    pub fn loses_data_with_its_pod(&self) -> bool {
+    pub(crate) fn loses_data_with_its_pod(&self) -> bool {
         self.storage.location() == Location::Pod
     }
 
@@ -266,7 +266,7 @@ impl<'a> Wanted<'a> {
     /// Whether the kubelet can read `/readyz` without credentials. This takes an authentication configuration, which
     /// newer versions of k0s accept, and which the API server refuses beside some authentication flags that users may
     /// have set.
-    pub fn probes_anonymously(&self) -> bool {
+    pub(crate) fn probes_anonymously(&self) -> bool {
         let own_settings = self.config.flags_of("api").any(|flag| flag.sets_authentication())
             || k0s::config_file(&self.flags) != Some(k0s::names::CONFIG_PATH);
         Feature::AnonymousProbes.in_version(&self.version) && !own_settings
@@ -274,7 +274,7 @@ impl<'a> Wanted<'a> {
 
     /// The value of the annotation that asks for a restart of the control plane pods, and the one for the etcd pods. A
     /// new value, whatever it is, restarts them.
-    pub fn restart_at(&self) -> (Option<&str>, Option<&str>) {
+    pub(crate) fn restart_at(&self) -> (Option<&str>, Option<&str>) {
         let value = self.origin.annotations.get("k0smotron.io/restart-at").map_or("", |value| value.trim());
         match value.strip_prefix("etcd/") {
             Some(etcd) => (None, Some(etcd)),
@@ -317,7 +317,7 @@ fn flag_error(spec: &HostedControlPlaneSpec, error: &k0s::FlagError) -> Validati
 }
 
 /// An error in the k0s configuration.
-pub fn config_error(error: k0s::ConfigError) -> ValidationError {
+pub(crate) fn config_error(error: k0s::ConfigError) -> ValidationError {
     ValidationError::new(format!("spec.k0sConfig.{}", error.path), "", error.why)
 }
 
@@ -363,7 +363,7 @@ fn volumes(spec: &HostedControlPlaneSpec) -> Vec<UserVolume> {
 }
 
 /// A part of the spec in the form in which the API server stores it.
-pub fn canonical(value: Value) -> Value {
+pub(crate) fn canonical(value: Value) -> Value {
     clean(quantities(value, false))
 }
 

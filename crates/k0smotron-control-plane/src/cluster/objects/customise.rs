@@ -22,15 +22,15 @@ use crate::cluster::model::wanted::Wanted;
 pub type Target<'a> = (&'a str, &'a str);
 
 /// The ConfigMap with the k0s configuration.
-pub const CONFIG: Target<'static> = ("ConfigMap", "cluster-config");
+pub(crate) const CONFIG: Target<'static> = ("ConfigMap", "cluster-config");
 /// The script with which k0s starts. It is patched as a ConfigMap, but is a part of the pod template.
-pub const ENTRYPOINT: Target<'static> = ("ConfigMap", "entrypoint");
+pub(crate) const ENTRYPOINT: Target<'static> = ("ConfigMap", "entrypoint");
 /// The ConfigMap of the sidecars for metrics.
-pub const MONITORING: Target<'static> = ("ConfigMap", "monitoring");
+pub(crate) const MONITORING: Target<'static> = ("ConfigMap", "monitoring");
 /// The StatefulSet of the control plane.
-pub const CONTROL_PLANE: Target<'static> = ("StatefulSet", "control-plane");
+pub(crate) const CONTROL_PLANE: Target<'static> = ("StatefulSet", "control-plane");
 /// The StatefulSet of etcd.
-pub const ETCD: Target<'static> = ("StatefulSet", "etcd");
+pub(crate) const ETCD: Target<'static> = ("StatefulSet", "etcd");
 
 /// An object after all changes.
 pub struct Customised {
@@ -41,13 +41,16 @@ pub struct Customised {
 }
 
 /// Kind and component of a generated object, if users may change it. The record of etcd's members and Secrets are not.
-pub fn target(object: &DynamicObject) -> Option<Target<'_>> {
+pub(crate) fn target(object: &DynamicObject) -> Option<Target<'_>> {
     let target = (object.types.as_ref()?.kind.as_str(), object.labels().get(COMPONENT)?.as_str());
     (target.0 != "Secret" && target != ("ConfigMap", Component::Etcd.as_str())).then_some(target)
 }
 
 /// The patches for a target, with their paths in the spec.
-pub fn patches<'a>(wanted: &Wanted<'a>, target: Target<'a>) -> impl Iterator<Item = (String, &'a Patch)> {
+pub(crate) fn patches<'a>(
+    wanted: &Wanted<'a>,
+    target: Target<'a>,
+) -> impl Iterator<Item = (String, &'a Patch)> {
     let all = wanted.spec.patches.iter().enumerate();
     let matching = all.filter(move |(_, patch)| (&*patch.target.kind, &*patch.target.component) == target);
     matching.map(|(index, patch)| (format!("spec.patches[{index}]"), patch))
@@ -66,7 +69,7 @@ fn pod_template<'a>(wanted: &Wanted<'a>, target: Target<'_>) -> Option<(&'static
 }
 
 /// The paths of all that changes an object, for messages; `None` if nothing does.
-pub fn sources(wanted: &Wanted<'_>, object: &DynamicObject) -> Option<String> {
+pub(crate) fn sources(wanted: &Wanted<'_>, object: &DynamicObject) -> Option<String> {
     let target = target(object)?;
     let template = pod_template(wanted, target).map(|(path, _)| path.to_owned());
     let all: Vec<_> = template.into_iter().chain(patches(wanted, target).map(|(path, _)| path)).collect();
@@ -74,7 +77,7 @@ pub fn sources(wanted: &Wanted<'_>, object: &DynamicObject) -> Option<String> {
 }
 
 /// A digest of the changes of these targets, for [`super::inputs`]; `None` if there are none.
-pub fn digest(wanted: &Wanted<'_>, targets: &[Target<'_>]) -> Option<String> {
+pub(crate) fn digest(wanted: &Wanted<'_>, targets: &[Target<'_>]) -> Option<String> {
     let mut all = Vec::new();
     for target in targets {
         all.extend(pod_template(wanted, *target).map(|(_, template)| json!(template)));
@@ -84,7 +87,7 @@ pub fn digest(wanted: &Wanted<'_>, targets: &[Target<'_>]) -> Option<String> {
 }
 
 /// Applies all changes to a generated object.
-pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised, ValidationError> {
+pub(crate) fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised, ValidationError> {
     let (Some(target), Some(sources)) = (target(&generated), sources(wanted, &generated)) else {
         return Ok(Customised { object: generated, restored: Vec::new() });
     };
@@ -134,7 +137,11 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
 }
 
 /// The pod template of a generated StatefulSet after all changes.
-pub fn template(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Result<Value, ValidationError> {
+pub(crate) fn template(
+    wanted: &Wanted<'_>,
+    target: Target<'_>,
+    body: Value,
+) -> Result<Value, ValidationError> {
     if digest(wanted, &[target]).is_none() {
         return Ok(body);
     }
@@ -144,7 +151,7 @@ pub fn template(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Result<
 
 /// Applies all changes to an object of a plan. A StatefulSet there has its final pod template already, which may be the
 /// one that runs.
-pub fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
+pub(crate) fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
     change_declared(wanted, object)?;
     // Only now, because a patch may bring secrets of its own.
     if target(object) == Some(CONFIG) {
@@ -167,7 +174,7 @@ fn change_declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<()
 }
 
 /// The text of this key of a generated ConfigMap after its patches.
-pub fn text(wanted: &Wanted<'_>, map: DynamicObject, key: &str) -> Result<String, ValidationError> {
+pub(crate) fn text(wanted: &Wanted<'_>, map: DynamicObject, key: &str) -> Result<String, ValidationError> {
     let sources = sources(wanted, &map).unwrap_or_default();
     let patched = apply(wanted, map)?.object;
     let text = patched.data["data"][key].as_str().map(str::to_owned);

@@ -13,17 +13,17 @@ use crate::cluster::model::storage::{Source, Storage};
 use crate::cluster::model::wanted::Wanted;
 
 /// The name of the claim template.
-pub const CLAIM: &str = "nats-data";
+pub(crate) const CLAIM: &str = "nats-data";
 /// Where its volume is mounted.
-pub const DATA: &str = "/nats-data";
+pub(crate) const DATA: &str = "/nats-data";
 /// Where the configuration and the certificate are mounted.
-pub const FILES: &str = "/run/k0smotron/nats";
+pub(crate) const FILES: &str = "/run/k0smotron/nats";
 
 /// JetStream keeps at most so many copies.
 const MOST_COPIES: i32 = 5;
 
 /// The data source of kine.
-pub fn data_source(wanted: &Wanted<'_>) -> String {
+pub(crate) fn data_source(wanted: &Wanted<'_>) -> String {
     let embedded = format!("nats://?serverConfig={FILES}/nats.conf");
     match wanted.spec.effective_replicas().min(MOST_COPIES) {
         1 => embedded,
@@ -34,7 +34,7 @@ pub fn data_source(wanted: &Wanted<'_>) -> String {
 
 /// The configuration of the server. A write is on the disk before it is acknowledged, as with etcd. Without a limit for
 /// files, NATS derives one from the space that is free at its start, and a half-full volume would exceed that.
-pub fn config(wanted: &Wanted<'_>) -> String {
+pub(crate) fn config(wanted: &Wanted<'_>) -> String {
     let own = format!(
         "server_name: $HOSTNAME
 host: 127.0.0.1
@@ -71,19 +71,19 @@ pub fn secret_name(spec: &api::HostedControlPlaneSpec, cluster: &str) -> Option<
 }
 
 /// A new such Secret. Its CA signs nothing else, so only the replicas can connect to each other.
-pub fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
+pub(crate) fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
     let ca = pki::generate_ca(CaKind::Nats, KeyKind::EcdsaP256, now)?;
     let pair = Ca::from_pair(&ca)?.issue(&pki::nats_peer(&domain(wanted)), now)?;
     Ok(secrets::pair_with_ca(wanted, name, &pair, ca.certificate.as_bytes()))
 }
 
 /// The headless Service: replicas must find each other before they are Ready.
-pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
+pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
     let body = service::headless(&wanted.origin.control_plane_selector(), &[("cluster", NATS_PORT)]);
     wanted.origin.object(("v1", "Service"), &wanted.names.nats_peers(), Component::Nats, body)
 }
 
 /// The claim template.
-pub fn claim(wanted: &Wanted<'_>) -> Value {
+pub(crate) fn claim(wanted: &Wanted<'_>) -> Value {
     sized_claim(CLAIM, wanted.spec.nats_volume())
 }

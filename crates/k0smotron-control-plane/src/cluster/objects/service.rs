@@ -11,7 +11,7 @@ use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
 /// The Service. Cluster IPs, and node ports that the API server has chosen, are not set, so that they stay as they are.
-pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
+pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
     let spec = wanted.spec.service.clone().unwrap_or_default();
     let type_ = wanted.spec.service_type();
     let port = |name: &str, number: u16| {
@@ -57,7 +57,7 @@ pub(super) fn headless(selector: &BTreeMap<String, String>, ports: &[(&str, u16)
 
 /// Adds the node ports that the API server has chosen, if this is that Service. Velero restores only those that a field
 /// manager owns, and kubeconfigs and workers need the same ones.
-pub fn keep_node_ports(object: &mut DynamicObject, live: &Seen<ServiceFact>) {
+pub(crate) fn keep_node_ports(object: &mut DynamicObject, live: &Seen<ServiceFact>) {
     let ports =
         object.data.pointer_mut("/spec/ports").filter(|_| object.metadata.name.as_ref() == Some(&live.name));
     for port in ports.and_then(Value::as_array_mut).into_iter().flatten() {

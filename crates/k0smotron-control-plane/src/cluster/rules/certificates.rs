@@ -15,7 +15,8 @@ use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{nats, worker_proxy};
 use crate::cluster::rules::from_go::{go_template, keys};
 
-pub use crate::cluster::model::etcd_certificates::{ETCD_CERTIFICATES, EtcdCertificate};
+pub use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
+pub(crate) use crate::cluster::model::etcd_certificates::EtcdCertificate;
 
 /// The CAs of a cluster, and the key pair for service accounts.
 pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
@@ -60,7 +61,7 @@ pub struct Certificates {
 
 /// Checks the Secrets. `has_run`: pods have run with the CAs, so none may be generated any more (H-9). `trusted` is the
 /// digest of the CAs that the running pods were created with.
-pub fn check(
+pub(crate) fn check(
     wanted: &Wanted<'_>,
     secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
     has_run: bool,
@@ -154,7 +155,7 @@ impl Certificates {
     }
 
     /// Replicas of NATS that run would not trust a new certificate.
-    pub fn check_nats(&mut self, seen: &Observed) {
+    pub(crate) fn check_nats(&mut self, seen: &Observed) {
         let Some(name) = nats::secret_name(&seen.spec, &seen.origin.name) else { return };
         match seen.secret(&name) {
             None if seen.pods.is_empty() => self.nats_due = Some(name),
@@ -278,7 +279,7 @@ pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> Str
 }
 
 /// Checks the Secret with the kubeconfig.
-pub fn check_kubeconfig(
+pub(crate) fn check_kubeconfig(
     wanted: &Wanted<'_>,
     found: Option<&Seen<SecretFact>>,
     server: &str,

@@ -1,20 +1,20 @@
 //! Layer 3: the answer to each question about a cluster.
 
 pub mod certificates;
-pub mod extent;
-pub mod mode;
-pub mod permits;
-pub mod rotation;
+pub(crate) mod extent;
+pub(crate) mod mode;
+pub(crate) mod permits;
+pub(crate) mod rotation;
 
 /// Where the API is reached.
 pub mod address {
     pub mod exposure;
-    pub mod published;
-    pub mod routing;
+    pub(crate) mod published;
+    pub(crate) mod routing;
 }
 
 /// Which objects belong to this cluster.
-pub mod adoption {
+pub(crate) mod adoption {
     pub mod former;
     pub mod handover;
     pub mod owners;
@@ -23,7 +23,7 @@ pub mod adoption {
 }
 
 /// The members of etcd.
-pub mod etcd {
+pub(crate) mod etcd {
     pub mod defragment;
     pub mod membership;
     pub mod questions;
@@ -32,7 +32,7 @@ pub mod etcd {
 }
 
 /// Clusters that the Go implementation has created.
-pub mod from_go {
+pub(crate) mod from_go {
     pub mod conversion;
     pub mod go_template;
     pub mod keys;
@@ -40,7 +40,7 @@ pub mod from_go {
 }
 
 /// The nodes on which pods run.
-pub mod nodes {
+pub(crate) mod nodes {
     pub mod dead;
     pub mod local_volumes;
     pub mod only_copy;
@@ -48,7 +48,7 @@ pub mod nodes {
 }
 
 /// When pods start, stop and restart.
-pub mod pods {
+pub(crate) mod pods {
     pub mod budgets;
     pub mod correction;
     pub mod failure;
@@ -66,7 +66,7 @@ pub mod pods {
 }
 
 /// Restores from Snapshots, moves, and new CAs.
-pub mod recovery {
+pub(crate) mod recovery {
     pub mod before;
     pub mod copies;
     pub mod moving;
@@ -80,14 +80,14 @@ pub mod recovery {
 /// Whether a spec is valid, and which one is followed.
 pub mod spec {
     pub mod accepted;
-    pub mod dynamic_config;
+    pub(crate) mod dynamic_config;
     pub mod followed;
-    pub mod preview;
-    pub mod validation;
+    pub(crate) mod preview;
+    pub(crate) mod validation;
 }
 
 /// Volumes and the data on them.
-pub mod storage {
+pub(crate) mod storage {
     pub mod claims;
     pub mod data_volume;
     pub mod database_in_pod;

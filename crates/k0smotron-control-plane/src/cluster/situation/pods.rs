@@ -117,7 +117,7 @@ impl Situation<'_> {
     }
 
     /// The rollout of the control plane pods.
-    pub fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
+    pub(crate) fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
         let set = self.seen.control_plane.as_ref()?;
         let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
         // Go's script does not tell where the data is while the data source cannot be read.
@@ -144,7 +144,7 @@ impl Situation<'_> {
     }
 
     /// The rollout of the etcd pods.
-    pub fn etcd_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
+    pub(crate) fn etcd_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
         let set = self.seen.etcd.as_ref()?;
         let live = self.membership.as_ref().and_then(|membership| membership.live.as_ref());
         let leader = live.and_then(|live| live.members.iter().find(|member| member.leader));

@@ -3,7 +3,6 @@
 use std::process::Command;
 
 use api::records::{ALLOW_DOWNGRADE, DATA_MARK};
-use serde_json::Value;
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{applied, changed, effects, exposed, named, reconciled, running, with_keys, with_spec};

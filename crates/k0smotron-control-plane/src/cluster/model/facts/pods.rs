@@ -50,7 +50,7 @@ impl PodFact {
     }
 
     /// Whether an image cannot be pulled. The kubelet reports the second reason between two attempts.
-    pub fn lacks_image(&self) -> bool {
+    pub(crate) fn lacks_image(&self) -> bool {
         self.problem.as_deref().is_some_and(is_about_image)
     }
 
@@ -94,7 +94,7 @@ impl PodFact {
     }
 
     /// Whether a container has run and failed.
-    pub fn has_exited(&self) -> bool {
+    pub(crate) fn has_exited(&self) -> bool {
         self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))
     }
 }

@@ -12,7 +12,7 @@ use crate::cluster::rules::storage::{claims, replacement};
 impl Observed {
     /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
     /// wait for the manager, so it may have removed the owner references and then its finalizer.
-    pub fn orphans(&self) -> bool {
+    pub(crate) fn orphans(&self) -> bool {
         let is_orphaned = |secret| self.origin.ownership(secret) == Ownership::Orphaned;
         // Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
         // After a move their label has the former uid.
@@ -28,12 +28,12 @@ impl Observed {
 
     /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
     /// after a restore of only the custom resources, so the other traces count as well.
-    pub fn has_run(&self) -> bool {
+    pub(crate) fn has_run(&self) -> bool {
         self.has_served() || claims::any_used(self) || self.control_plane.is_some()
     }
 
     /// The Secrets that are generated only after a pod has been Ready.
-    pub fn witnesses(&self) -> impl Iterator<Item = &Seen<SecretFact>> {
+    pub(crate) fn witnesses(&self) -> impl Iterator<Item = &Seen<SecretFact>> {
         let names = [self.names().secret("kubeconfig"), self.names().accepted_spec()];
         names
             .into_iter()
@@ -42,7 +42,7 @@ impl Observed {
     }
 
     /// Whether a pod is or has been Ready.
-    pub fn has_served(&self) -> bool {
+    pub(crate) fn has_served(&self) -> bool {
         self.ready() > 0
             || self.origin.served().is_some()
             || self.status.version.is_some()
