@@ -64,7 +64,7 @@ pub use virtual_address::keepalived_binary;
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 35] = [
+pub const LONG: [&str; 37] = [
     KILLED,
     "defaults-machines",
     "updates",
@@ -93,6 +93,8 @@ pub const LONG: [&str; 35] = [
     "topology",
     "hcp-topology",
     "topology-v1beta1",
+    "k0s-remote",
+    "k0smotron-remote",
     "template-upgrades",
     "notations",
     "dead-worker",
@@ -116,6 +118,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let versions = match name {
         "template-upgrades" | "hcp-topology" => e2e::machines::upgrades_to(&shared.bed.k0s)?,
         "topology" => vec![e2e::machines::previous_minor_version()?, shared.next_version()?],
+        "k0s-remote" | "k0smotron-remote" => vec![shared.bed.k0s.clone(), shared.next_version()?],
         "in-place" | "notations" | "dead-worker" | "before-machines" => {
             vec![e2e::machines::previous_minor_version()?]
         }
@@ -178,6 +181,9 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "dead-worker" => Box::pin(topology::a_dead_worker_holds_up_no_upgrade(run, &shared.bed.k0s)),
         "sticky-endpoint" => {
             Box::pin(upgrades::a_rollout_ends_although_the_endpoint_stays_with_a_leaving_controller(run))
+        }
+        "k0s-remote" | "k0smotron-remote" => {
+            Box::pin(topology::a_cluster_of_a_deleted_class_is_upgraded_and_moved(run, name, &versions))
         }
         "topology-v1beta1" => Box::pin(topology::classes_in_v1beta1_work_and_move_on_to_v1beta2(run)),
         _ => bail!("K0SMOTRON_SCENARIO: {name} cannot run beside other scenarios; name it alone"),

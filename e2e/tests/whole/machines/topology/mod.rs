@@ -1,6 +1,7 @@
 //! Clusters from ClusterClasses (K-27, K-36). Users change only the Cluster.
 
 mod dead_worker;
+mod deleted;
 mod hosted;
 mod manual;
 mod on_machines;
@@ -22,6 +23,7 @@ use crate::support::{
 };
 
 pub use dead_worker::a_dead_worker_holds_up_no_upgrade;
+pub use deleted::a_cluster_of_a_deleted_class_is_upgraded_and_moved;
 pub use hosted::a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology;
 pub use manual::the_manual_works_with_the_shipped_class;
 pub use on_machines::a_cluster_of_the_shipped_class_is_changed_through_its_topology;
