@@ -28393,8 +28393,6 @@ spec:
               fieldPath: metadata.name
         - name: K0SMOTRON_UNPACKED_K0S_IMAGE
           value: ${K0SMOTRON_UNPACKED_K0S_IMAGE:=""}
-        - name: K0SMOTRON_INSTANCE_LABELS
-          value: ${K0SMOTRON_INSTANCE_LABELS:=omit}
         - name: K0SMOTRON_STS_URL
           value: ${K0SMOTRON_STS_URL:=""}
         - name: K0SMOTRON_STS_AUDIENCE

@@ -22302,8 +22302,6 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
-        - name: K0SMOTRON_INSTANCE_LABELS
-          value: ${K0SMOTRON_INSTANCE_LABELS:=omit}
         ports:
         - name: webhook-server
           containerPort: 9443
