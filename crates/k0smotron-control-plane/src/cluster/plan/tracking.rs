@@ -11,15 +11,19 @@ use super::action::Action;
 use crate::cluster::model::labels::COMPONENT;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::{AnyObject, Kind};
+use crate::cluster::rules::storage::kept_cas;
 
 pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
     let origin = &seen.origin;
     let copied: Vec<_> = origin.labels.keys().filter(|key| is_tracking(key)).collect();
     let has_any =
         |object: &AnyObject| !object.deleting && copied.iter().any(|key| object.labels.contains_key(*key));
-    // A Secret without its owner may be a CA that the user now keeps in Git.
+    // A Secret without its owner may be a CA that the user now keeps in Git. The copy for kept data never is.
+    let kept_cas = kept_cas::copy(seen).map(|copy| &copy.uid);
     let is_ours = |kind: Kind, object: &AnyObject| {
-        origin.controls(object) || (kind != Kind::Secret && origin.ownership(object).is_own())
+        origin.controls(object)
+            || kept_cas == Some(&object.uid)
+            || (kind != Kind::Secret && origin.ownership(object).is_own())
     };
     let patch = |what: ObjectId, object: &AnyObject| {
         let asked = asked_for(seen, &what, object);
