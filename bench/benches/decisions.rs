@@ -23,17 +23,17 @@ const SPECS: [(&str, &str); 3] = [
 
 fn settled(criterion: &mut Criterion) {
     for (name, spec) in SPECS {
-        let seen = world::serving(spec);
+        let observed = world::serving(spec);
         criterion.bench_function(
             &format!("hosted cluster, settled, {name}: observation to step"),
             |bencher| {
-                bencher.iter(|| decide(&Situation::of(black_box(&seen)).unwrap()));
+                bencher.iter(|| decide(&Situation::of(black_box(&observed)).unwrap()));
             },
         );
         criterion.bench_function(
             &format!("hosted cluster, settled, {name}: observation to plan"),
             |bencher| {
-                bencher.iter(|| plan(black_box(&seen)));
+                bencher.iter(|| plan(black_box(&observed)));
             },
         );
     }

@@ -46,15 +46,17 @@ pub async fn follow(
     start: Instant,
 ) -> Result<Moments> {
     let pod = format!("kmc-{name}-0");
-    let runs =
-        until::<Pod>(client, start, "a running container", |seen| seen.name_any() == pod && is_running(seen));
+    let runs = until::<Pod>(client, start, "a running container", |observed| {
+        observed.name_any() == pod && is_running(observed)
+    });
     let answers = async {
         probe::until_ready(client, name).await?;
         anyhow::Ok(start.elapsed().as_secs_f64())
     };
     let reported = async {
         let secret = format!("{name}-kubeconfig");
-        let kubeconfig = until::<Secret>(client, start, "the kubeconfig", |seen| seen.name_any() == secret);
+        let kubeconfig =
+            until::<Secret>(client, start, "the kubeconfig", |observed| observed.name_any() == secret);
         if hosted { tokio::try_join!(kubeconfig, available(client, name, start)) } else { Ok((0.0, 0.0)) }
     };
     let all = async {
@@ -75,13 +77,14 @@ pub async fn follow(
 /// Seconds until its pod is Ready.
 pub async fn ready(client: &Client, name: &str, start: Instant) -> Result<f64> {
     let pod = format!("kmc-{name}-0");
-    until::<Pod>(client, start, "a Ready pod", |seen| seen.name_any() == pod && is_ready(seen)).await
+    until::<Pod>(client, start, "a Ready pod", |observed| observed.name_any() == pod && is_ready(observed))
+        .await
 }
 
 /// Seconds until it is Available.
 pub async fn available(client: &Client, name: &str, start: Instant) -> Result<f64> {
-    until::<Glance>(client, start, "the condition Available", |seen| {
-        seen.name_any() == name && seen.is_available()
+    until::<Glance>(client, start, "the condition Available", |observed| {
+        observed.name_any() == name && observed.is_available()
     })
     .await
 }

@@ -19,7 +19,7 @@ pub async fn mistype(bed: &Bed, event: &str) -> Result<()> {
     set(json!({"extraArgs": {FLAG: "https://id.example.com"}})).await?;
     let began = Instant::now();
     let what = "a condition names the flag";
-    match eventually(what, || async { Ok(subject.seen.borrow().first(FLAG).is_some()) }).await {
+    match eventually(what, || async { Ok(subject.observed.borrow().first(FLAG).is_some()) }).await {
         Ok(()) => bed.report_time(what, began.elapsed(), ""),
         Err(_) => bed.report(what, "never", ""),
     }

@@ -18,7 +18,7 @@ use testbed::machine::Network;
 use tokio::sync::watch;
 
 use super::bed::{Bed, each, get};
-use super::witness::{self, Seen};
+use super::witness::{self, Observations};
 use crate::snapshot::with_etcdctl;
 
 pub const NAME: &str = "shop";
@@ -38,7 +38,7 @@ pub struct Subject<'a> {
     pub bed: &'a Bed,
     pub namespace: String,
     pub client: Client,
-    pub seen: watch::Receiver<Seen>,
+    pub observed: watch::Receiver<Observations>,
     writer: Option<Writer>,
     census: Census,
     replicas: usize,
@@ -74,7 +74,7 @@ impl<'a> Subject<'a> {
             ours("JoinTokenRequest", "worker", &json!({"clusterName": NAME})),
         ];
         answer("the webhooks admit the cluster", || apply(&bed.admin, &objects)).await?;
-        let seen = witness::follow(bed.admin.clone(), namespace.clone(), bed.progress.clone());
+        let observed = witness::follow(bed.admin.clone(), namespace.clone(), bed.progress.clone());
         let secret = async |name: &str, key: &str| {
             let secret = Api::<Secret>::namespaced(bed.admin.clone(), &namespace).get(name).await?;
             Ok(String::from_utf8(secret.data.and_then(|mut it| it.remove(key)).context("it is empty")?.0)?)
@@ -93,7 +93,7 @@ impl<'a> Subject<'a> {
         answer("the cluster is complete", || is_complete(bed, &namespace, &client, replicas)).await?;
         let census = Census::after_moving_in(client.clone(), &bed.k0s).await?;
         let writer = Some(Writer::with_pause(client.clone(), Duration::from_millis(300)));
-        let this = Self { bed, namespace, client, seen, writer, census, replicas, _worker: network };
+        let this = Self { bed, namespace, client, observed, writer, census, replicas, _worker: network };
         this.until_writes_go_on().await?;
         bed.progress.log(&format!("{}: the event begins", this.namespace));
         Ok(this)
@@ -201,7 +201,7 @@ impl<'a> Subject<'a> {
             self.census.compare(&self.client, &ADDED).await?
         };
         self.bed.report("objects changed", format!("0 of {compared}"), "0");
-        let crashes = &self.seen.borrow().crashes;
+        let crashes = &self.observed.borrow().crashes;
         ensure!(crashes.is_empty(), "etcd has crashed: {crashes:#?}");
         Ok(())
     }

@@ -27,7 +27,7 @@ pub async fn fill_with_objects(bed: &Bed, event: &str) -> Result<()> {
     let subject = Subject::start(bed, event, Some(["a", "a"]), size("1Gi")).await?;
     let written = fill(&subject, MOST, LEFT_FULL).await?;
     ensure!(written < MOST, "the volume has no limit");
-    bed.report("a condition says so", subject.seen.borrow().first(FULL).map_or("no", |_| "yes"), "yes");
+    bed.report("a condition says so", subject.observed.borrow().first(FULL).map_or("no", |_| "yes"), "yes");
     let (began, api) = (Instant::now(), ballast(&subject));
     for number in 0..written {
         answer("a full database allows deletions", || async {
@@ -97,7 +97,7 @@ async fn fill(subject: &Subject<'_>, objects: usize, full_for: Duration) -> Resu
                 }
             }
             Err(error) if !error.contains("already exists") => {
-                let crashes = &subject.seen.borrow().crashes;
+                let crashes = &subject.observed.borrow().crashes;
                 ensure!(crashes.is_empty(), "etcd has crashed after {written} MB: {crashes:#?}");
                 // A defragmentation is shorter.
                 ensure!(last.elapsed() < Duration::from_mins(2), "writes fail after {written} MB: {error}");
@@ -107,7 +107,7 @@ async fn fill(subject: &Subject<'_>, objects: usize, full_for: Duration) -> Resu
     }
     bed.report(if written < MOST { "full after" } else { "not full after" }, format!("{written} MB"), "");
     let full = refused.unwrap_or(last);
-    match subject.seen.borrow().first(WARNING).filter(|at| *at < full) {
+    match subject.observed.borrow().first(WARNING).filter(|at| *at < full) {
         Some(at) => bed.report_time("warned before that", full - at, "> 0 s"),
         None => bed.report("warned before that", "no", "> 0 s"),
     }

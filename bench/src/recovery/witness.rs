@@ -13,13 +13,13 @@ use super::bed::{each, get};
 use super::subject::cluster_path;
 
 #[derive(Default)]
-pub struct Seen {
+pub struct Observations {
     /// Each new state of a condition, as `Type=Status Reason: message`.
     conditions: Vec<(Instant, String)>,
     pub crashes: BTreeSet<String>,
 }
 
-impl Seen {
+impl Observations {
     /// When a condition first had this text.
     pub fn first(&self, text: &str) -> Option<Instant> {
         self.conditions.iter().find(|(_, line)| line.contains(text)).map(|(at, _)| *at)
@@ -27,11 +27,11 @@ impl Seen {
 }
 
 /// It ends when the result is dropped.
-pub fn follow(admin: Client, namespace: String, progress: Progress) -> watch::Receiver<Seen> {
-    let (seen, receiver) = watch::channel(Seen::default());
+pub fn follow(admin: Client, namespace: String, progress: Progress) -> watch::Receiver<Observations> {
+    let (observed, receiver) = watch::channel(Observations::default());
     tokio::spawn(async move {
         let mut current = BTreeMap::new();
-        while !seen.is_closed() {
+        while !observed.is_closed() {
             let cluster = get(&admin, &cluster_path(&namespace)).await.unwrap_or_default();
             for condition in each(&cluster["status"]["conditions"]) {
                 let [kind, status, reason, message] = ["type", "status", "reason", "message"]
@@ -39,11 +39,11 @@ pub fn follow(admin: Client, namespace: String, progress: Progress) -> watch::Re
                 let line = format!("{kind}={status} {reason}: {message}");
                 if current.insert(kind.to_owned(), line.clone()).as_ref() != Some(&line) {
                     progress.log(&format!("{namespace}: {line}"));
-                    seen.send_modify(|seen| seen.conditions.push((Instant::now(), line)));
+                    observed.send_modify(|observed| observed.conditions.push((Instant::now(), line)));
                 }
             }
             let pods = get(&admin, &format!("/api/v1/namespaces/{namespace}/pods")).await.unwrap_or_default();
-            seen.send_modify(|seen| seen.crashes.extend(each(&pods["items"]).filter_map(crash)));
+            observed.send_modify(|observed| observed.crashes.extend(each(&pods["items"]).filter_map(crash)));
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     });

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Client;
 use testbed::control_plane::AuditEntry;
 
-use super::peer::seen;
+use super::peer::observed;
 use crate::environment::{CONCURRENT, Environment, NAMESPACE};
 use crate::ready::by_hand::manifest;
 
@@ -65,7 +65,7 @@ impl Recording {
             anyhow::Ok(())
         });
         // kwok sets a pod to Running and Ready at once.
-        let ready = seen::<Pod>(admin, "status.phase=Running", "", pods);
+        let ready = observed::<Pod>(admin, "status.phase=Running", "", pods);
         tokio::try_join!(sent.buffer_unordered(CONCURRENT).try_collect::<()>(), ready)?;
         Ok(Floor { seconds: start.elapsed().as_secs_f64(), objects })
     }

@@ -84,8 +84,8 @@ async fn measure(plan: &Plan, side: &Implementation) -> Result<Measured> {
         (environment.audit_position()?, Usage::of(manager.pid())?, Instant::now());
     let usable = async {
         // kwok sets a pod to Running and Ready at once.
-        let running = seen::<Pod>(admin, "status.phase=Running", "", pods);
-        tokio::try_join!(running, seen::<Secret>(admin, "", "-kubeconfig", count))?;
+        let running = observed::<Pod>(admin, "status.phase=Running", "", pods);
+        tokio::try_join!(running, observed::<Secret>(admin, "", "-kubeconfig", count))?;
         anyhow::Ok(began.elapsed().as_secs_f64())
     };
     let result = tokio::try_join!(population.create(), population.in_time("usable", usable));
@@ -139,7 +139,7 @@ async fn start(environment: &Environment, side: &Implementation) -> Result<Guard
 }
 
 /// Waits until so many objects with these fields and this end of their name have existed.
-pub async fn seen<K>(client: &Client, fields: &str, suffix: &str, count: usize) -> Result<()>
+pub async fn observed<K>(client: &Client, fields: &str, suffix: &str, count: usize) -> Result<()>
 where
     K: Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + Send + 'static,
 {

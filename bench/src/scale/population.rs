@@ -122,31 +122,31 @@ impl Population {
             .map(|place| async move { anyhow::Ok((&place.name, self.send(place).await?)) })
             .buffer_unordered(CONCURRENT)
             .try_collect::<HashMap<_, _>>();
-        let availability = self.in_time("Available", self.first_seen(Glance::is_available));
-        let (created, seen) = tokio::try_join!(creation, availability)?;
+        let availability = self.in_time("Available", self.first_observed(Glance::is_available));
+        let (created, observed) = tokio::try_join!(creation, availability)?;
         let since = |(name, at): (&String, &Instant)| Some((*at - *created.get(name)?).as_secs_f64());
-        let since_first: Vec<f64> = seen.values().map(|at| (*at - start).as_secs_f64()).collect();
+        let since_first: Vec<f64> = observed.values().map(|at| (*at - start).as_secs_f64()).collect();
         Ok(Created {
             all: since_first.iter().copied().fold(0.0, f64::max),
             half: median(&since_first),
-            each: seen.iter().filter_map(since).collect(),
+            each: observed.iter().filter_map(since).collect(),
         })
     }
 
     /// When each cluster was first seen in a state.
-    async fn first_seen(&self, wanted: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
-        let (mut seen, mut events) = (HashMap::new(), self.watch());
-        while seen.len() < self.places.len() {
+    async fn first_observed(&self, wanted: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
+        let (mut observed, mut events) = (HashMap::new(), self.watch());
+        while observed.len() < self.places.len() {
             let event = events.next().await.context("the watch ended")?;
             let (Event::Apply(cluster) | Event::InitApply(cluster)) = event else { continue };
-            if wanted(&cluster) && !seen.contains_key(&cluster.name_any()) {
-                seen.insert(cluster.name_any(), Instant::now());
-                if seen.len().is_multiple_of(1000) {
-                    eprintln!("scale: {} of {}", seen.len(), self.places.len());
+            if wanted(&cluster) && !observed.contains_key(&cluster.name_any()) {
+                observed.insert(cluster.name_any(), Instant::now());
+                if observed.len().is_multiple_of(1000) {
+                    eprintln!("scale: {} of {}", observed.len(), self.places.len());
                 }
             }
         }
-        Ok(seen)
+        Ok(observed)
     }
 
     /// Creates the clusters. Returns the seconds until they have the finalizer of the manager.
@@ -155,7 +155,7 @@ impl Population {
         for place in &self.places {
             self.send(place).await?;
         }
-        self.in_time("noticed", self.first_seen(|cluster| !cluster.finalizers().is_empty())).await?;
+        self.in_time("noticed", self.first_observed(|cluster| !cluster.finalizers().is_empty())).await?;
         Ok(start.elapsed().as_secs_f64())
     }
 

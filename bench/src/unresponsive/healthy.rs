@@ -62,8 +62,8 @@ impl Healthy {
         K: Resource<DynamicType = (), Scope = kube::core::NamespaceResourceScope>,
         K: Clone + std::fmt::Debug + Send + DeserializeOwned + 'static,
     {
-        let seen = tokio::time::timeout(TIMEOUT, await_condition(self.api::<K>(), name, until)).await;
-        seen.with_context(|| format!("waited {TIMEOUT:?} for {} {name}", K::kind(&())))??;
+        let observed = tokio::time::timeout(TIMEOUT, await_condition(self.api::<K>(), name, until)).await;
+        observed.with_context(|| format!("waited {TIMEOUT:?} for {} {name}", K::kind(&())))??;
         Ok(())
     }
 

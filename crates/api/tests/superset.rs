@@ -17,13 +17,13 @@ fn version_of(kind: &Kind, version: Version) -> Value {
 
 /// How the schema is narrower than the released one, or has another meaning.
 fn differences(released: &BTreeMap<String, released::Row>, root: &Value) -> Vec<String> {
-    let (mut unseen, mut found) = (released.clone(), Vec::new());
+    let (mut unobserved, mut found) = (released.clone(), Vec::new());
     let mut parents = vec![(String::new(), root)];
     while let Some((parent, schema)) = parents.pop() {
         for (path, field) in released::children(schema, &parent) {
             let name = path.rsplit('.').next().unwrap();
             let required = schema["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
-            let Some(row) = unseen.remove(&path) else {
+            let Some(row) = unobserved.remove(&path) else {
                 if required || !without_reconciling(field["default"].clone()).is_null() {
                     found.push(format!("{path} is new, but is required or has a default"));
                 }
@@ -33,7 +33,7 @@ fn differences(released: &BTreeMap<String, released::Row>, root: &Value) -> Vec<
             parents.push((path, field));
         }
     }
-    found.extend(unseen.into_keys().map(|path| format!("{path} is missing")));
+    found.extend(unobserved.into_keys().map(|path| format!("{path} is missing")));
     found
 }
 

@@ -144,7 +144,7 @@ fn of_kubelet(word: &str) -> Vec<String> {
 }
 
 fn of_taints<'a>(lists: impl Iterator<Item = &'a str>, is_tainted: bool) -> Vec<String> {
-    let mut seen = Vec::from_iter(is_tainted.then_some((CONTROLLER_TAINT, "NoSchedule")));
+    let mut observed = Vec::from_iter(is_tainted.then_some((CONTROLLER_TAINT, "NoSchedule")));
     let taints = lists.filter(|list| is_final(list) && !list.is_empty()).flat_map(|list| list.split(','));
     let problem = |taint: &'a str| {
         let (pair, effect) = taint.split_once(':').unwrap_or((taint, ""));
@@ -153,10 +153,10 @@ fn of_taints<'a>(lists: impl Iterator<Item = &'a str>, is_tainted: bool) -> Vec<
             "end it with :NoSchedule, :PreferNoSchedule or :NoExecute"
         } else if !is_name(key) || !(value.is_empty() || is_word(value)) {
             "write it as key=value:Effect, with the characters of a label and without blanks"
-        } else if seen.contains(&(key, effect)) {
+        } else if observed.contains(&(key, effect)) {
             "the Node has that taint already, so remove it"
         } else {
-            seen.push((key, effect));
+            observed.push((key, effect));
             return None;
         };
         Some(format!("no Node joins with the taint \"{taint:.320}\"; {remedy}"))

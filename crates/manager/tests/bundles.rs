@@ -74,7 +74,7 @@ fn p_8_names_and_selectors_are_those_of_the_go_implementation() {
 
 #[test]
 fn every_kind_is_in_one_components_file_and_has_the_label_of_its_contract() {
-    let mut seen = Vec::new();
+    let mut observed = Vec::new();
     for bundle in [Bundle::Bootstrap, Bundle::ControlPlane, Bundle::Infrastructure] {
         let all = objects(bundle);
         for crd in all.iter().filter(|object| object["kind"] == "CustomResourceDefinition") {
@@ -90,13 +90,13 @@ fn every_kind_is_in_one_components_file_and_has_the_label_of_its_contract() {
             let is_called =
                 |object: &Value| object["kind"] == "Service" && object["metadata"]["name"] == *called;
             assert!(all.iter().any(is_called), "{called} belongs to another provider");
-            seen.push(crd["metadata"]["name"].as_str().unwrap().to_owned());
+            observed.push(crd["metadata"]["name"].as_str().unwrap().to_owned());
         }
     }
-    seen.sort();
+    observed.sort();
     let mut all: Vec<_> = api::kinds::KINDS.iter().map(api::kinds::Kind::crd_name).collect();
     all.sort();
-    assert_eq!(seen, all);
+    assert_eq!(observed, all);
 }
 
 #[test]
@@ -149,8 +149,8 @@ fn the_manager_of_all_controllers_has_the_rights_of_the_three_providers_and_no_o
 #[test]
 fn k_28_clusterctl_move_sees_the_kinds_of_install_yaml_and_of_crds_yaml() {
     for file in [objects(Bundle::Everything), testbed::yaml::objects(&bundle::crds().unwrap()).unwrap()] {
-        let seen = file.iter().filter(|it| it["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"] == "");
-        assert_eq!(seen.count(), api::kinds::KINDS.len());
+        let observed = file.iter().filter(|it| it["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"] == "");
+        assert_eq!(observed.count(), api::kinds::KINDS.len());
     }
 }
 

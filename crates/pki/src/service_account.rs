@@ -21,7 +21,7 @@ pub fn check_service_account(public: &[u8], private: &[u8]) -> Result<(), PkiErr
     let blocks = pem_blocks::blocks(what, public)?;
     // Cluster API and k0s also accept a certificate in place of the public key.
     let wanted = key::public_der(&pair);
-    let mut seen = false;
+    let mut observed = false;
     for block in &blocks {
         let fits = match block.tag() {
             PUBLIC_KEY => block.contents() == wanted,
@@ -32,9 +32,9 @@ pub fn check_service_account(public: &[u8], private: &[u8]) -> Result<(), PkiErr
         if fits {
             return Ok(());
         }
-        seen = true;
+        observed = true;
     }
-    if seen {
+    if observed {
         return Err(PkiError::KeyMismatch { what });
     }
     Err(PkiError::Missing { what, wanted: PUBLIC_KEY })

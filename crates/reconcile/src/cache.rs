@@ -65,7 +65,7 @@ struct Inner<F> {
     asked: Mutex<Instant>,
     changes: broadcast::Sender<Change<F>>,
     /// The newest `resourceVersion` that each watch has delivered: one for each namespace, or a single one for all.
-    seen: Vec<watch::Sender<u64>>,
+    observed: Vec<watch::Sender<u64>>,
     listed: watch::Sender<Listed>,
     /// Why a watch was refused after the first list.
     refused_watch: OnceLock<String>,
@@ -111,7 +111,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
             unreadable: RwLock::default(),
             asked: Mutex::new(clock::instant()),
             changes: broadcast::channel(CHANGES_KEPT).0,
-            seen: (0..watches).map(|_| watch::channel(0).0).collect(),
+            observed: (0..watches).map(|_| watch::channel(0).0).collect(),
             listed: watch::channel(Listed::No(None)).0,
             refused_watch: OnceLock::new(),
             ended: CancellationToken::new(),
@@ -321,7 +321,7 @@ pub(crate) trait AnyCache: Send + Sync {
     /// The annotations of an object, even if it cannot be decoded.
     fn annotations(&self, key: &Key) -> Option<Pairs>;
     /// The newest version that the watch of this namespace has delivered; `None` if the namespace is not watched.
-    fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
+    fn observed(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
     fn listed(&self) -> watch::Receiver<Listed>;
     fn refused_watch(&self) -> Option<Missing>;
     /// Whether [`Cache::end`] was called.
@@ -352,11 +352,11 @@ impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
         self.get(key).map(|entry| entry.annotations().clone()).or_else(unreadable)
     }
 
-    fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>> {
+    fn observed(&self, namespace: &str) -> Option<watch::Receiver<u64>> {
         let namespaces = &self.0.select.namespaces;
         let watch =
             if namespaces.is_empty() { 0 } else { namespaces.iter().position(|one| one == namespace)? };
-        self.0.seen.get(watch).map(watch::Sender::subscribe)
+        self.0.observed.get(watch).map(watch::Sender::subscribe)
     }
 
     fn listed(&self) -> watch::Receiver<Listed> {

@@ -13,14 +13,14 @@ use crate::entry::Key;
 #[derive(Clone)]
 pub(crate) struct Expected {
     pub cache: Arc<dyn AnyCache>,
-    pub seen: watch::Receiver<u64>,
+    pub observed: watch::Receiver<u64>,
     pub what: What,
 }
 
 #[derive(Clone)]
 pub(crate) enum What {
     /// A change with this version or a later one.
-    Seen(u64),
+    Observed(u64),
     /// The object with this uid is gone.
     Gone(Key, String),
 }
@@ -31,9 +31,9 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 impl Expected {
     async fn met(&self) {
-        let mut seen = self.seen.clone();
-        let met = seen.wait_for(|seen| match &self.what {
-            What::Seen(version) => seen >= version,
+        let mut observed = self.observed.clone();
+        let met = observed.wait_for(|observed| match &self.what {
+            What::Observed(version) => observed >= version,
             What::Gone(key, uid) => self.cache.uid(key).as_ref() != Some(uid),
         });
         // An error means that the cache is gone, and that happens only when the process stops.

@@ -415,15 +415,15 @@ impl Writer {
         for cache in self.context.caches_of(&resource.group, &resource.kind) {
             if cache.selects(written.labels.as_ref()) {
                 let namespace = written.namespace.as_deref().unwrap_or_default();
-                self.expect(cache, namespace, What::Seen(version));
+                self.expect(cache, namespace, What::Observed(version));
             }
         }
     }
 
     /// The next reconcile waits for this, unless the namespace is not watched.
     fn expect(&self, cache: Arc<dyn AnyCache>, namespace: &str, what: What) {
-        if let Some(seen) = cache.seen(namespace) {
-            lock(&self.expected).push(Expected { cache, seen, what });
+        if let Some(observed) = cache.observed(namespace) {
+            lock(&self.expected).push(Expected { cache, observed, what });
         }
     }
 }

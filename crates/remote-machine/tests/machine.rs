@@ -188,9 +188,9 @@ async fn r2_after_a_power_failure_the_bootstrap_goes_on_at_the_interrupted_comma
     let cut = tokio::time::timeout(Duration::from_mins(2), running).await.unwrap().unwrap();
     assert_eq!(cut.unwrap_err().reason, Reason::ConnectFailed);
     // The manager is killed, the commands finish, and the host loses its power before anybody has read their result.
-    let unseen = tokio::spawn(attempt(bed.access("ubuntu")));
+    let unobserved = tokio::spawn(attempt(bed.access("ubuntu")));
     bed.until("[ $(wc -l < /var/log/steps) = 2 ]").await;
-    unseen.abort();
+    unobserved.abort();
     bed.machine.exec("touch /var/go").await.unwrap();
     bed.until("ls /etc/k0smotron/run/*/ran").await;
     bed.loses_power().await;

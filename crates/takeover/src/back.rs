@@ -16,11 +16,11 @@ use crate::preflight::{Code, Entry, Inventory, Key, Report, WITHOUT_CONVERSION};
 pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
 
 /// Judges the way back. If the edits are `to_be_applied`, a running manager blocks, because it would undo them.
-pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
-    let mut entries = managers(seen, to_be_applied);
+pub fn report(observed: &Inventory, to_be_applied: bool) -> Report {
+    let mut entries = managers(observed, to_be_applied);
     let adopted: Vec<_> =
-        seen.all("Machine").filter(|it| it["spec"]["bootstrap"]["configRef"].is_null()).collect();
-    for object in KINDS.iter().flat_map(|it| seen.all(it.kind)).filter(|it| !is_used_up(it)) {
+        observed.all("Machine").filter(|it| it["spec"]["bootstrap"]["configRef"].is_null()).collect();
+    for object in KINDS.iter().flat_map(|it| observed.all(it.kind)).filter(|it| !is_used_up(it)) {
         let mut entry = Entry::of(&object);
         for field in fields::unknown_to_go(&object) {
             entry.add(
@@ -30,12 +30,12 @@ pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
             );
         }
         match text(&object["kind"]) {
-            "Cluster" => hosted::cluster(seen, &object, &mut entry),
-            "K0smotronControlPlane" => hosted::control_plane(seen, &object, &mut entry),
-            "K0sControlPlane" => control_plane(seen, &object, &adopted, &mut entry),
+            "Cluster" => hosted::cluster(observed, &object, &mut entry),
+            "K0smotronControlPlane" => hosted::control_plane(observed, &object, &mut entry),
+            "K0sControlPlane" => control_plane(observed, &object, &adopted, &mut entry),
             "RemoteMachine" => check_host(&object, &mut entry),
             kind if WITHOUT_CONVERSION.contains(&kind) => {
-                for class in classes_using(seen, &object, "v1beta1") {
+                for class in classes_using(observed, &object, "v1beta1") {
                     entry.add(
                         Code::TemplateRollsClusters,
                         format!("{class} reads it as v1beta1, where Go would drop its renamed fields"),
@@ -47,13 +47,13 @@ pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
         }
         entries.push(entry);
     }
-    entries.extend(seen.all("Secret").filter_map(|it| ssh_key(&it)));
+    entries.extend(observed.all("Secret").filter_map(|it| ssh_key(&it)));
     Report::of(entries)
 }
 
-fn managers(seen: &Inventory, must_be_stopped: bool) -> Vec<Entry> {
+fn managers(observed: &Inventory, must_be_stopped: bool) -> Vec<Entry> {
     let mut entries = Vec::new();
-    for manager in Manager::all(seen).iter().filter(|it| it.is_ours()) {
+    for manager in Manager::all(observed).iter().filter(|it| it.is_ours()) {
         let mut entry = Entry::of(&manager.deployment);
         manager.check_tools(&mut entry);
         if must_be_stopped && manager.runs() {
@@ -61,10 +61,10 @@ fn managers(seen: &Inventory, must_be_stopped: bool) -> Vec<Entry> {
         }
         entries.push(entry);
     }
-    for lease in seen.all("Lease").filter(|_| must_be_stopped) {
+    for lease in observed.all("Lease").filter(|_| must_be_stopped) {
         let (spec, mut entry) = (&lease["spec"], Entry::of(&lease));
         let holder = text(&spec["holderIdentity"]);
-        let age = days_after(&spec["renewTime"], 0).map(|it| seen.now.duration_since(it).as_secs());
+        let age = days_after(&spec["renewTime"], 0).map(|it| observed.now.duration_since(it).as_secs());
         if !holder.is_empty()
             && !crate::lease::is_go_identity(holder)
             && age < spec["leaseDurationSeconds"].as_i64()
@@ -80,10 +80,10 @@ fn managers(seen: &Inventory, must_be_stopped: bool) -> Vec<Entry> {
     entries
 }
 
-fn control_plane(seen: &Inventory, object: &Value, adopted: &[Value], entry: &mut Entry) {
+fn control_plane(observed: &Inventory, object: &Value, adopted: &[Value], entry: &mut Entry) {
     let (spec, status) = (&object["spec"], &object["status"]);
     "keeps its CAs, kubeconfig and Machines".clone_into(&mut entry.summary);
-    if has_go_tunnel(seen, object) == Some(false) {
+    if has_go_tunnel(observed, object) == Some(false) {
         entry.add(
             Code::NewTunnel,
             "Go cannot run a tunnel that it has not created",
@@ -107,12 +107,12 @@ fn control_plane(seen: &Inventory, object: &Value, adopted: &[Value], entry: &mu
         &spec["machineTemplate"]["infrastructureRef"],
     );
     let wanted = if new.is_object() { new } else { old };
-    adopted_controllers(seen, object, adopted, text(&wanted["name"]), entry);
+    adopted_controllers(observed, object, adopted, text(&wanted["name"]), entry);
     if old["apiVersion"].is_string() && ["kind", "name"].iter().all(|it| old[it] == wanted[it]) {
         return;
     }
     let group = text(&wanted["apiGroup"]);
-    let Some(version) = seen.template_versions.get(text(&wanted["kind"])) else {
+    let Some(version) = observed.template_versions.get(text(&wanted["kind"])) else {
         let message = format!("Go needs an apiVersion for {}, which {group} does not serve", wanted["kind"]);
         return entry.add(Code::UnsupportedByGo, message, "set spec.machineTemplate.infrastructureRef");
     };
@@ -129,7 +129,7 @@ fn control_plane(seen: &Inventory, object: &Value, adopted: &[Value], entry: &mu
 
 /// Go replaces a controller whose RemoteMachine does not name the template. Our adoption does not need that.
 fn adopted_controllers(
-    seen: &Inventory,
+    observed: &Inventory,
     control_plane: &Value,
     adopted: &[Value],
     template: &str,
@@ -146,7 +146,7 @@ fn adopted_controllers(
         if !is_own || host["kind"] != "RemoteMachine" {
             continue;
         }
-        let remote = seen.get(&Key::beside(machine, "RemoteMachine", text(&host["name"])));
+        let remote = observed.get(&Key::beside(machine, "RemoteMachine", text(&host["name"])));
         if wanted.iter().any(|&(key, value)| annotation(&remote, key) != Some(value)) {
             let pairs = wanted.map(|(key, value)| format!("{key}={value}")).join(" ");
             entry.add(

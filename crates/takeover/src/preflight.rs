@@ -14,44 +14,44 @@ pub use report::{Code, Edit, Entry, Finding, Report, Severity};
 pub use templates::WITHOUT_CONVERSION;
 
 /// Judges an installation and its clusters.
-pub fn report(seen: &Inventory) -> Report {
-    let mut entries = installation::entries(seen);
-    entries.extend(seen.all("Cluster").map(|it| hosted::entry(seen, &it)));
-    entries.extend(seen.all("K0smotronControlPlane").map(|it| hosted::control_plane(seen, &it)));
-    entries.extend(seen.all("JoinTokenRequest").map(|it| hosted::token_request(seen, &it)));
-    entries.extend(machines::entries(seen));
-    entries.extend(templates::entries(seen));
-    let is_switched = installation::is_switched(seen);
+pub fn report(observed: &Inventory) -> Report {
+    let mut entries = installation::entries(observed);
+    entries.extend(observed.all("Cluster").map(|it| hosted::entry(observed, &it)));
+    entries.extend(observed.all("K0smotronControlPlane").map(|it| hosted::control_plane(observed, &it)));
+    entries.extend(observed.all("JoinTokenRequest").map(|it| hosted::token_request(observed, &it)));
+    entries.extend(machines::entries(observed));
+    entries.extend(templates::entries(observed));
+    let is_switched = installation::is_switched(observed);
     for entry in &mut entries {
-        check_left_alone(seen, is_switched, entry);
+        check_left_alone(observed, is_switched, entry);
     }
-    if seen.lacks_v1beta2("k0smotron.io") {
+    if observed.lacks_v1beta2("k0smotron.io") {
         entries.iter_mut().for_each(Entry::use_names_of_v1beta1);
     }
     Report::of(entries)
 }
 
 /// The manager sees more than the report does, so its own refusal counts too.
-fn check_left_alone(seen: &Inventory, is_switched: bool, entry: &mut Entry) {
+fn check_left_alone(observed: &Inventory, is_switched: bool, entry: &mut Entry) {
     if !matches!(&*entry.object.kind, "Cluster" | "K0smotronControlPlane" | "K0sControlPlane") {
         return;
     }
-    let object = seen.get(&entry.object);
+    let object = observed.get(&entry.object);
     if let Some(message) = object["notTakenOver"].as_str().filter(|_| is_switched) {
         entry.add(Code::NotTakenOver, message, "resolve this, and the manager continues by itself");
     }
     let cluster =
         Key::beside(&object, CAPI_CLUSTER, inventory::owner(&object, "Cluster").unwrap_or_default());
     if inventory::annotation(&object, "cluster.x-k8s.io/paused").is_some()
-        || seen.get(&cluster)["spec"]["paused"] == true
+        || observed.get(&cluster)["spec"]["paused"] == true
     {
         entry.add(Code::Paused, "nothing is taken over while it is paused", "unpause it after the switch");
     }
 }
 
 /// The Secrets and ConfigMaps of the management cluster that specs name, and the inventory still lacks.
-pub fn needed(seen: &Inventory) -> std::collections::BTreeSet<Key> {
-    let hosted = seen.all("Cluster").flat_map(|it| hosted::objects::needed(&it));
-    let on_machines = seen.all("K0sControlPlane").flat_map(|it| machines::needed(&it));
-    hosted.chain(on_machines).chain(bootstrap::needed(seen)).filter(|key| !seen.has(key)).collect()
+pub fn needed(observed: &Inventory) -> std::collections::BTreeSet<Key> {
+    let hosted = observed.all("Cluster").flat_map(|it| hosted::objects::needed(&it));
+    let on_machines = observed.all("K0sControlPlane").flat_map(|it| machines::needed(&it));
+    hosted.chain(on_machines).chain(bootstrap::needed(observed)).filter(|key| !observed.has(key)).collect()
 }

@@ -16,7 +16,7 @@ use tokio::sync::mpsc::UnboundedSender;
 use crate::access::{Access, Checks};
 use crate::cluster::WorkloadCluster;
 use crate::connect;
-use crate::controllers::{self, Seen};
+use crate::controllers::{self, Watched};
 use crate::follow::Watches;
 use crate::hosting_places::HostingPlaces;
 use crate::nodes::Nodes;
@@ -43,7 +43,7 @@ struct Inner {
     checks: OnceLock<Checks>,
     open: Mutex<Open>,
     nodes: Watches<Nodes>,
-    controllers: Watches<Seen>,
+    controllers: Watches<Watched>,
     hosting_places: HostingPlaces,
 }
 
@@ -214,14 +214,14 @@ impl WorkloadClusters {
         who: &Key,
         wake: &UnboundedSender<Key>,
     ) -> Reach<Option<Controllers>> {
-        let seen = self.0.controllers.follow(&self.0.context, workload, who, wake);
-        seen.map(|seen| seen.map(|seen| seen.controllers))
+        let observed = self.0.controllers.follow(&self.0.context, workload, who, wake);
+        observed.map(|observed| observed.map(|observed| observed.controllers))
     }
 
     /// The controllers of a workload cluster, by quorum reads. Whether leases are being renewed is only known while
     /// somebody follows them.
     pub async fn read_controllers(&self, workload: &WorkloadCluster) -> Reach<Controllers> {
-        Box::pin(controllers::read(workload, self.0.controllers.seen(workload))).await
+        Box::pin(controllers::read(workload, self.0.controllers.observed(workload))).await
     }
 
     /// `who` was deleted, so it waits for no cluster any more.

@@ -25,7 +25,7 @@ type Interest = (Key, UnboundedSender<Key>);
 
 struct Following<T> {
     workload: WorkloadCluster,
-    seen: Reach<Option<T>>,
+    observed: Reach<Option<T>>,
     interested: Vec<Interest>,
     task: AbortHandle,
 }
@@ -61,12 +61,12 @@ impl<T: Followed> Watches<T> {
         if !following.interested.iter().any(|(key, sender)| key == who && sender.same_channel(wake)) {
             following.interested.push((who.clone(), wake.clone()));
         }
-        following.seen.clone()
+        following.observed.clone()
     }
 
     /// What was last seen, if the cluster is followed and answers.
-    pub(crate) fn seen(&self, workload: &WorkloadCluster) -> Option<T> {
-        self.all().get(workload.cluster()).filter(|one| one.workload.is(workload))?.seen.yes()?.clone()
+    pub(crate) fn observed(&self, workload: &WorkloadCluster) -> Option<T> {
+        self.all().get(workload.cluster()).filter(|one| one.workload.is(workload))?.observed.yes()?.clone()
     }
 
     /// `who` waits no longer. If nobody else does, the watch ends.
@@ -106,7 +106,7 @@ impl<T: Followed> Watches<T> {
     ) -> Following<T> {
         let watch = Box::pin(T::watch(Reporter { watches: self.clone(), workload: workload.clone() }));
         let task = tokio::spawn(context.stop().clone().run_until_cancelled_owned(watch)).abort_handle();
-        Following { workload: workload.clone(), seen: Reach::Yes(None), interested, task }
+        Following { workload: workload.clone(), observed: Reach::Yes(None), interested, task }
     }
 
     fn all(&self) -> MutexGuard<'_, HashMap<Key, Following<T>>> {
@@ -122,16 +122,16 @@ pub(crate) struct Reporter<T> {
 
 impl<T: Followed> Reporter<T> {
     /// Stores what was seen, and triggers everybody who waits if it has changed.
-    pub(crate) fn saw(&self, seen: Reach<T>) {
+    pub(crate) fn saw(&self, observed: Reach<T>) {
         let mut all = self.watches.all();
         let following = all.get_mut(self.workload.cluster());
         let Some(following) = following.filter(|one| one.workload.is(&self.workload)) else { return };
-        let changed = match (&following.seen, &seen) {
+        let changed = match (&following.observed, &observed) {
             (Reach::Yes(Some(before)), Reach::Yes(now)) => now.differs(before),
             (Reach::No(before), Reach::No(now)) => now != before,
             _ => true,
         };
-        following.seen = seen.map(Some);
+        following.observed = observed.map(Some);
         if changed {
             // If nobody reads the queue any more, its controller has ended.
             following.interested.retain(|(key, sender)| sender.send(key.clone()).is_ok());

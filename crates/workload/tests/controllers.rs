@@ -64,8 +64,8 @@ impl World {
     /// Looks after each trigger until this holds. The cluster must count as reachable all the time.
     async fn until(&mut self, limit: Duration, holds: impl Fn(&Controllers) -> bool) -> Result<Controllers> {
         loop {
-            if let Some(seen) = self.next(limit).await?.required()?.filter(&holds) {
-                return Ok(seen);
+            if let Some(observed) = self.next(limit).await?.required()?.filter(&holds) {
+                return Ok(observed);
             }
         }
     }
@@ -87,12 +87,12 @@ fn member(name: &str) -> Value {
     json!({"apiVersion": "etcd.k0sproject.io/v1beta1", "kind": "EtcdMember", "metadata": {"name": name}})
 }
 
-fn members(seen: &Controllers) -> &[MemberFact] {
-    seen.members.as_deref().unwrap_or_default()
+fn members(observed: &Controllers) -> &[MemberFact] {
+    observed.members.as_deref().unwrap_or_default()
 }
 
-fn liveness(seen: &Controllers) -> Vec<Liveness> {
-    seen.leases.iter().map(|lease| lease.liveness).collect()
+fn liveness(observed: &Controllers) -> Vec<Liveness> {
+    observed.leases.iter().map(|lease| lease.liveness).collect()
 }
 
 #[tokio::test]
@@ -118,20 +118,20 @@ async fn controllers_are_followed_from_the_first_answer_through_broken_and_silen
 
     world.apply_crds().await?;
     apply(&world.client, &[lease("k0s-ctrl-a"), member("a")]).await?;
-    world.until(AT_ONCE, |seen| members(seen).len() == 1).await?;
+    world.until(AT_ONCE, |observed| members(observed).len() == 1).await?;
 
     world.relay.close();
     tokio::time::sleep(Duration::from_millis(300)).await;
     world.relay.open();
     apply(&world.client, &[lease("k0s-ctrl-a"), member("b")]).await?;
-    world.until(AT_ONCE, |seen| members(seen).len() == 2).await?;
+    world.until(AT_ONCE, |observed| members(observed).len() == 2).await?;
 
     // The watches have begun by then.
     tokio::time::sleep(Duration::from_millis(500)).await;
     world.relay.silence();
     apply(&world.client, &[lease("k0s-ctrl-a"), member("c")]).await?;
-    let seen = world.until(Duration::from_secs(25), |_| true).await?;
-    assert_eq!((members(&seen).len(), liveness(&seen)), (3, vec![Liveness::Fresh]));
+    let observed = world.until(Duration::from_secs(25), |_| true).await?;
+    assert_eq!((members(&observed).len(), liveness(&observed)), (3, vec![Liveness::Fresh]));
 
     if testbed::is_long_run() {
         for expected in [Liveness::Late, Liveness::Stale] {
@@ -149,22 +149,22 @@ async fn a_controller_is_found_among_many_kubelets_and_taken_out_by_guarded_writ
     let kubelets: Vec<_> = (0..25).map(|number| lease(&format!("{number:0200}"))).collect();
     apply(&world.client, &kubelets).await?;
     world.follow();
-    world.until(AT_ONCE, |seen| seen.leases.is_empty()).await?;
+    world.until(AT_ONCE, |observed| observed.leases.is_empty()).await?;
     let held = json!({"name": "a", "finalizers": ["example.com/never-removed"]});
     let node =
         json!({"apiVersion": "autopilot.k0sproject.io/v1beta2", "kind": "ControlNode", "metadata": held});
     apply(&world.client, &[lease("k0s-ctrl-another-host-name"), member("a"), node]).await?;
-    world.until(AT_ONCE, |seen| liveness(seen) == [Liveness::Fresh]).await?;
+    world.until(AT_ONCE, |observed| liveness(observed) == [Liveness::Fresh]).await?;
 
-    let (workload, seen, now) = (world.workload.clone(), world.read().await?, clock::now());
-    let (a, node) = (&members(&seen)[0], &seen.control_nodes[0]);
+    let (workload, observed, now) = (world.workload.clone(), world.read().await?, clock::now());
+    let (a, node) = (&members(&observed)[0], &observed.control_nodes[0]);
     let former = MemberFact { uid: "former".to_owned(), ..a.clone() };
     assert!(workload.set_leave(&former, true, now).await.yes().is_none());
     assert!(workload.delete_member(&former).await.yes().is_none());
-    assert_eq!(world.read().await?.members, seen.members);
+    assert_eq!(world.read().await?.members, observed.members);
     for leave in [true, false, true] {
         workload.set_leave(a, leave, now).await.required()?;
-        world.until(AT_ONCE, |seen| members(seen)[0].leave == leave).await?;
+        world.until(AT_ONCE, |observed| members(observed)[0].leave == leave).await?;
     }
     let mut stopping = member("a");
     stopping["metadata"]["labels"] = json!({"k0s.k0sproject.io/shutdown": "h"});
@@ -176,11 +176,13 @@ async fn a_controller_is_found_among_many_kubelets_and_taken_out_by_guarded_writ
 
     for _ in 0..2 {
         workload.delete_member(a).await.required()?;
-        workload.delete_lease(&seen.leases[0]).await.required()?;
+        workload.delete_lease(&observed.leases[0]).await.required()?;
         workload.delete_control_node(node).await.required()?;
     }
     world
-        .until(AT_ONCE, |seen| *seen == Controllers { members: Some(vec![]), ..Controllers::default() })
+        .until(AT_ONCE, |observed| {
+            *observed == Controllers { members: Some(vec![]), ..Controllers::default() }
+        })
         .await?;
     assert_eq!(world.read().await?.control_nodes, [], "its finalizer does not count");
 

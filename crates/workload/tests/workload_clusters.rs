@@ -73,10 +73,10 @@ async fn a_workload_cluster_is_found_by_its_kubeconfig_and_its_nodes_are_watched
 
     nodes.create(&PostParams::default(), &node("n1")).await?;
     assert_eq!(woken(&mut triggers).await?, who);
-    let seen = workloads.follow_nodes(&workload, &who, &wake);
-    assert_eq!(names(&seen), ["n1"]);
+    let observed = workloads.follow_nodes(&workload, &who, &wake);
+    assert_eq!(names(&observed), ["n1"]);
 
-    let fact = seen.required()?[0].clone();
+    let fact = observed.required()?[0].clone();
     workload
         .link_node(&fact, Some("remote-machine://h:22"), &[("k0smotron.io/machine-name", "m1")])
         .await
@@ -195,8 +195,8 @@ async fn h62_nodes_that_would_need_too_much_memory_are_not_kept() -> Result<()> 
     let (wake, mut triggers) = mpsc::unbounded_channel();
     workloads.follow_nodes(&workload, &key, &wake);
     triggers.recv().await;
-    let seen = workloads.follow_nodes(&workload, &key, &wake).map(|nodes| nodes.len());
-    assert!(seen.why_not().is_some_and(|why| why.contains("more than 32 MiB")), "{seen:?}");
+    let observed = workloads.follow_nodes(&workload, &key, &wake).map(|nodes| nodes.len());
+    assert!(observed.why_not().is_some_and(|why| why.contains("more than 32 MiB")), "{observed:?}");
     context.stop().cancel();
     Ok(())
 }

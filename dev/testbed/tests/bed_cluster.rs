@@ -41,7 +41,7 @@ fn output(program: &str, args: &[&str]) -> Result<String> {
 fn traces(state: &Path) -> Result<BTreeSet<String>> {
     // On a new computer this runs before the first cluster has installed `nft`.
     debian::ensure(&debian::PACKAGES)?;
-    let mut seen = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     for (of, text) in [
         ("mount", fs::read_to_string("/proc/mounts")?),
         ("link", output("ip", &["-o", "link"])?),
@@ -59,19 +59,19 @@ fn traces(state: &Path) -> Result<BTreeSet<String>> {
                 .any(|mark| line.contains(mark))
                 || line.contains(&*state.to_string_lossy())
         };
-        seen.extend(text.lines().filter(ours).map(|line| format!("{of}: {line}")));
+        observed.extend(text.lines().filter(ours).map(|line| format!("{of}: {line}")));
     }
     // Kubelets in machines change kernel settings, too. So only the record of who needs them is compared.
     let held = fs::read_to_string("/run/k0smotron-testbed/sysctls.json").unwrap_or_default();
     if held.contains("management-cluster") {
-        seen.insert(format!("settings: {held}"));
+        observed.insert(format!("settings: {held}"));
     }
     for folder in ["/var/lib/kubelet", "/var/lib/cni", "/var/log/pods", "/var/log/containers"] {
         if Path::new(folder).exists() {
-            seen.insert(folder.to_owned());
+            observed.insert(folder.to_owned());
         }
     }
-    Ok(seen)
+    Ok(observed)
 }
 
 fn eventually<T>(what: &str, mut ask: impl FnMut() -> Result<Option<T>>) -> Result<T> {

@@ -91,10 +91,10 @@ fn a_pinned_checksum_overrides_the_published_one() {
 fn an_interrupted_download_is_resumed_where_it_ended() {
     let setup = Setup::new();
     let tries = Arc::new(AtomicU32::new(0));
-    let seen = tries.clone();
+    let observed = tries.clone();
     // The first request only checks whether the server can be reached.
     let downloader = setup.from(move |path| {
-        let early = path.ends_with("program") && seen.fetch_add(1, Ordering::SeqCst) < 2;
+        let early = path.ends_with("program") && observed.fetch_add(1, Ordering::SeqCst) < 2;
         if early { Behaviour::CutOff(10) } else { Behaviour::Answer }
     });
     assert_eq!(downloader.get(&setup.file, &setup.target).unwrap(), Outcome::Done);
@@ -138,9 +138,9 @@ fn a_published_file_that_is_missing_is_an_error() {
 fn a_server_that_does_not_answer_counts_as_unreachable_and_is_asked_once() {
     let setup = Setup::new();
     let asked = Arc::new(AtomicU32::new(0));
-    let seen = asked.clone();
+    let observed = asked.clone();
     let downloader = setup.from(move |_| {
-        seen.fetch_add(1, Ordering::SeqCst);
+        observed.fetch_add(1, Ordering::SeqCst);
         Behaviour::NoAnswer
     });
     for _ in 0..2 {

@@ -96,9 +96,9 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     run.apply(&spec(3, &runs)).await?;
     let tag = runs.0.replace("+k0s", "-k0s");
     eventually("all replicas are replaced", || async {
-        let seen = run.get(CLUSTER, name).await?;
+        let observed = run.get(CLUSTER, name).await?;
         let now = control_plane(run, name).await?;
-        Ok(seen["status"]["updatedReplicas"] == 3
+        Ok(observed["status"]["updatedReplicas"] == 3
             && now.len() == 3
             && now.iter().all(|(uid, image)| !before.contains_key(uid) && image.ends_with(&tag)))
     })

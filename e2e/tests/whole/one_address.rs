@@ -196,7 +196,7 @@ async fn the_cluster_moves_to_a_gateway_without_a_restart(run: &TestRun, demo: &
 
 /// Former routes would stay for so long.
 async fn ten_minutes_pass(run: &TestRun, name: &str) -> Result<()> {
-    let is_unused = |seen: &Value| seen["status"]["routing"]["formerUnusedSince"].is_string();
+    let is_unused = |observed: &Value| observed["status"]["routing"]["formerUnusedSince"].is_string();
     run.until(CLUSTER, name, "its former routes are unused", is_unused).await?;
     let patch = json!({"status": {"routing": {"formerUnusedSince": "2000-01-01T00:00:00Z"}}}).to_string();
     kubectl(&run.kubeconfig(), &["patch", "kmc", name, "--subresource=status", "--type=merge", "-p", &patch])
@@ -249,7 +249,7 @@ async fn the_proxy_is_removed_with_the_gateway(run: &TestRun) -> Result<()> {
     let node_ports = json!({"type": "NodePort", "portAllocation": "Auto"});
     run.patch(CLUSTER, BARE, json!({"spec": {"gateway": null, "service": node_ports}})).await?;
     ten_minutes_pass(run, BARE).await?;
-    run.until(CLUSTER, BARE, "it has no routes", |seen| seen["status"]["routing"].is_null()).await?;
+    run.until(CLUSTER, BARE, "it has no routes", |observed| observed["status"]["routing"].is_null()).await?;
     hosted_ready(run, BARE, 1, 1).await?;
     let of_service = "jsonpath={.items[*].endpoints[*].addresses[*]}";
     let addresses =

@@ -25,8 +25,9 @@ pub async fn run_with_a_pull_secret(run: &TestRun) -> Result<()> {
     });
     run.apply(&[hosted(NAME, &spec)]).await?;
     eventually("the condition has the words of the kubelet", || async {
-        let seen = run.get(CLUSTER, NAME).await?;
-        Ok(condition(&seen, "Available").is_some_and(|(_, _, message)| message.contains("401 Unauthorized")))
+        let observed = run.get(CLUSTER, NAME).await?;
+        Ok(condition(&observed, "Available")
+            .is_some_and(|(_, _, message)| message.contains("401 Unauthorized")))
     })
     .await?;
 

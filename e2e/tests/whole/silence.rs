@@ -68,8 +68,8 @@ async fn idle_with_costs(run: &TestRun, time: Duration) -> Result<()> {
 /// Fails if there are requests, and shows which objects have changed.
 async fn no_requests(run: &TestRun, time: Duration, busy: &[&str]) -> Result<()> {
     let before = written(run).await?;
-    let seen = Traffic::during(run, time).await?.outside(busy);
-    let requests = [seen.writes(), seen.reads()].concat();
+    let observed = Traffic::during(run, time).await?.outside(busy);
+    let requests = [observed.writes(), observed.reads()].concat();
     if requests.is_empty() {
         return Ok(());
     }

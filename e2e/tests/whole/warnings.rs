@@ -103,7 +103,7 @@ struct Provoked {
 #[derive(Default)]
 struct State {
     /// By namespace, object, reason and message: whether it was provoked each time.
-    seen: BTreeMap<[String; 4], (Timestamp, bool)>,
+    observed: BTreeMap<[String; 4], (Timestamp, bool)>,
     provoked: Vec<Provoked>,
 }
 
@@ -177,7 +177,7 @@ impl State {
                 && (it.from..it.until.unwrap_or(Timestamp::MAX)).contains(&at)
         });
         let known =
-            self.seen.entry([namespace, format!("{kind} {name}"), reason, message]).or_insert((at, true));
+            self.observed.entry([namespace, format!("{kind} {name}"), reason, message]).or_insert((at, true));
         if known.1 {
             *known = (at, by_scenario || by_step);
         }
@@ -187,8 +187,9 @@ impl State {
 pub async fn none_is_unprovoked(run: &TestRun) -> Result<()> {
     // The last ones may still be on their way.
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let seen = run.warnings.0.lock().unwrap().seen.clone();
-    let (provoked, others): (Vec<_>, Vec<_>) = seen.iter().partition(|(_, (_, is_provoked))| *is_provoked);
+    let observed = run.warnings.0.lock().unwrap().observed.clone();
+    let (provoked, others): (Vec<_>, Vec<_>) =
+        observed.iter().partition(|(_, (_, is_provoked))| *is_provoked);
     let line = |([namespace, object, reason, message], (at, _)): (&[String; 4], &(Timestamp, bool))| {
         format!("{at:.0} {namespace}: {object}: {reason}: {message}")
     };

@@ -322,9 +322,9 @@ fn persistence(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>)
 }
 
 fn certificates(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
-    let mut seen = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     for (index, reference) in spec.certificate_refs.iter().enumerate() {
-        if !seen.insert(reference.type_) {
+        if !observed.insert(reference.type_) {
             errors.push(
                 ValidationError::new(
                     format!("spec.certificateRefs[{index}].type"),

@@ -37,7 +37,7 @@ const FOR_SESSION: Duration = Duration::from_mins(10);
 struct Actor<'a> {
     taker: &'a Taker,
     reconcile: &'a Reconcile<Snapshot>,
-    seen: &'a Observed,
+    observed: &'a Observed,
     namespace: &'a str,
 }
 
@@ -45,17 +45,17 @@ struct Actor<'a> {
 pub(super) async fn act(
     taker: &Taker,
     reconcile: &Reconcile<Snapshot>,
-    seen: &Observed,
+    observed: &Observed,
     action: &Action,
 ) -> anyhow::Result<bool> {
-    let actor = Actor { taker, reconcile, seen, namespace: &reconcile.key.namespace };
-    let (work, is_elsewhere) = (Box::pin(actor.act(action)), seen.hosting.is_some());
+    let actor = Actor { taker, reconcile, observed, namespace: &reconcile.key.namespace };
+    let (work, is_elsewhere) = (Box::pin(actor.act(action)), observed.hosting.is_some());
     let result = if is_elsewhere { without_permit(work).await } else { work.await };
     match result
         .as_ref()
         .err()
         .and_then(|error| refusal_in(error, is_elsewhere))
-        .filter(|_| seen.snapshot.is_pending())
+        .filter(|_| observed.snapshot.is_pending())
     {
         Some(refusal) => actor.fail(&refusal).await,
         None => result,
@@ -82,8 +82,8 @@ fn unusable(why: String) -> Refusal {
 
 impl Actor<'_> {
     async fn act(&self, action: &Action) -> anyhow::Result<bool> {
-        let Self { taker, reconcile, seen, namespace } = *self;
-        let secret = ObjectId::of::<Secret>(namespace, &record::name(&seen.snapshot));
+        let Self { taker, reconcile, observed, namespace } = *self;
+        let secret = ObjectId::of::<Secret>(namespace, &record::name(&observed.snapshot));
         match action {
             Action::Begin(record) => self.begin(record).await,
             Action::StartJob(stage) => self.start(*stage).await,
@@ -104,10 +104,15 @@ impl Actor<'_> {
             Action::Keep => self.patch(json!({"metadata": {"annotations": {KEEP: "true"}}})).await,
             Action::Fail(refusal) => self.fail(refusal).await,
             Action::RemoveJob(stage) => {
-                let job = seen.job(*stage).context("there is no Job")?;
-                let place = seen.place(taker)?;
-                remove_job(place.client(), &reconcile.in_cluster(place), &stage.job(&seen.snapshot), &job.uid)
-                    .await
+                let job = observed.job(*stage).context("there is no Job")?;
+                let place = observed.place(taker)?;
+                remove_job(
+                    place.client(),
+                    &reconcile.in_cluster(place),
+                    &stage.job(&observed.snapshot),
+                    &job.uid,
+                )
+                .await
             }
             Action::RemoveRecord => {
                 self.leave_node().await?;
@@ -119,13 +124,13 @@ impl Actor<'_> {
     async fn begin(&self, record: &Record) -> anyhow::Result<bool> {
         let identities = self.identities(&record.draft).await?;
         let ring = self.keyring().await?;
-        match keyring::check(self.seen, ring.as_ref(), ring.as_ref()) {
-            Err(_) if self.seen.now < self.seen.snapshot.time() + FOR_SPEC => return Ok(false),
+        match keyring::check(self.observed, ring.as_ref(), ring.as_ref()) {
+            Err(_) if self.observed.now < self.observed.snapshot.time() + FOR_SPEC => return Ok(false),
             result => result?,
         }
         let mut cluster = BTreeMap::new();
         for (purpose, name) in &self.database()?.keys {
-            let secret = read_secret(self.seen.place(self.taker)?.client(), self.namespace, name).await?;
+            let secret = read_secret(self.observed.place(self.taker)?.client(), self.namespace, name).await?;
             let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
             let mut text = |key: &str| String::from_utf8(data.remove(key)?.0).ok();
             let (public, private) = text("tls.crt").zip(text("tls.key")).ok_or_else(|| {
@@ -135,13 +140,13 @@ impl Actor<'_> {
             })?;
             cluster.insert(purpose.as_str().to_owned(), Pair { public, private: Hidden::new(private) });
         }
-        let file = identities.file_key(&self.seen.snapshot.uid().unwrap_or_default());
+        let file = identities.file_key(&self.observed.snapshot.uid().unwrap_or_default());
         let (name, mut record) = (&self.reconcile.key.name, record.clone());
         let sealed = file.and_then(|file| {
             seal(&identities, name, &mut record.draft, &Keys { file, cluster }, ring.as_ref())
         });
         let sealed = sealed.map_err(|failure| unusable(failure.to_string()))?;
-        self.reconcile.create(&record.secret(&self.seen.snapshot, sealed)).await
+        self.reconcile.create(&record.secret(&self.observed.snapshot, sealed)).await
     }
 
     /// The checksum and the keys that are sealed for it are recorded in one write.
@@ -154,7 +159,7 @@ impl Actor<'_> {
         let (keys, before) =
             unseal(&identities, name, &stored).map_err(|failure| unusable(failure.to_string()))?;
         let ring = self.keyring().await?;
-        keyring::check(self.seen, before.as_ref(), ring.as_ref())?;
+        keyring::check(self.observed, before.as_ref(), ring.as_ref())?;
         let sealed = seal(&identities, name, &mut next.draft, &keys, ring.as_ref());
         let sealed = sealed.map_err(|failure| unusable(failure.to_string()))?;
         let mut body = next.body();
@@ -163,10 +168,10 @@ impl Actor<'_> {
     }
 
     async fn start(&self, stage: Stage) -> anyhow::Result<bool> {
-        let snapshot = &self.seen.snapshot;
+        let snapshot = &self.observed.snapshot;
         if stage == Stage::DeleteFiles {
             let stored = snapshot.spec.stored.as_ref().context("there is no file")?;
-            let backup = self.seen.subject.as_ref().and_then(|subject| subject.backup.as_ref());
+            let backup = self.observed.subject.as_ref().and_then(|subject| subject.backup.as_ref());
             let backup = backup.context("there is no spec.backup")?;
             let path = retention::present_path(backup, stored).context("the file is in another folder")?;
             let store = self.store(&backup.s3).await?;
@@ -199,7 +204,7 @@ impl Actor<'_> {
         let mut objects = self.job(stage, &opened.stored, &opened.store, &work).await?;
         if matches!(work, Work::Take { source: Source::RemoteEtcd { .. }, .. }) {
             let ca = opened.keys.cluster.get("etcd").context("the record has no etcd CA")?;
-            let client = remote_etcd::client(ca, self.seen.now)
+            let client = remote_etcd::client(ca, self.observed.now)
                 .map_err(|why| unusable(format!("The etcd CA: {why}")))?;
             objects.add_etcd_client(ca.public.as_bytes(), client.certificate.as_bytes(), client.key.expose());
         }
@@ -213,20 +218,20 @@ impl Actor<'_> {
         store: &Store,
         work: &Work<'_>,
     ) -> anyhow::Result<Objects> {
-        let (snapshot, backups) = (&self.seen.snapshot, &self.taker.backups);
-        let set = match &self.seen.subject {
+        let (snapshot, backups) = (&self.observed.snapshot, &self.taker.backups);
+        let set = match &self.observed.subject {
             Some(subject) => {
-                observe::stateful_set(self.seen.place(self.taker)?, subject, stored.storage).await?
+                observe::stateful_set(self.observed.place(self.taker)?, subject, stored.storage).await?
             }
             None => None,
         };
         let is_here = stage != Stage::TakeOnNode;
-        let labels = self.seen.subject.as_ref().filter(|_| is_here).map(|subject| &subject.labels);
+        let labels = self.observed.subject.as_ref().filter(|_| is_here).map(|subject| &subject.labels);
         let model = set.map_or_else(|| json!({"metadata": {"labels": labels}}), |set| json!(set));
         let has_etcd = stored.storage == Database::Etcd;
         let etcd_image = image_of(&model["spec"]["template"]).filter(|_| has_etcd).map(str::to_owned);
         let image = backups.snapshots.image().await?.map_err(|why| Refusal(JOB_FAILED, why))?;
-        let placement = match self.seen.place(self.taker) {
+        let placement = match self.observed.place(self.taker) {
             Ok(place) if is_here => backups.snapshots.placement_in(place, self.namespace, model).await,
             _ => backups.snapshots.placement(model),
         };
@@ -238,7 +243,7 @@ impl Actor<'_> {
             etcd_image: etcd_image.as_ref().unwrap_or(&backups.options.etcd_image),
             placement: &placement,
             store,
-            signed_at: self.seen.now,
+            signed_at: self.observed.now,
         };
         Ok(request.build(work))
     }
@@ -246,7 +251,7 @@ impl Actor<'_> {
     async fn launch(&self, stage: Stage, objects: Objects) -> anyhow::Result<bool> {
         if stage == Stage::TakeOnNode {
             node_job::start(&self.taker.backups.options.workloads, self.reconcile, objects).await
-        } else if let Some(place) = self.seen.hosting_place() {
+        } else if let Some(place) = self.observed.hosting_place() {
             hosting::start(place, self.reconcile, objects).await
         } else {
             start_job(self.reconcile, objects).await
@@ -267,12 +272,12 @@ impl Actor<'_> {
 
     async fn patch(&self, patch: Value) -> anyhow::Result<bool> {
         let what = ObjectId::of::<Snapshot>(self.namespace, &self.reconcile.key.name);
-        self.reconcile.patch(&what, &self.seen.snapshot.uid().unwrap_or_default(), &patch).await
+        self.reconcile.patch(&what, &self.observed.snapshot.uid().unwrap_or_default(), &patch).await
     }
 
     /// The draft of the record with its `sealedKeys`.
     async fn with_keys(&self) -> anyhow::Result<Stored> {
-        let (client, name) = (self.taker.context.client(), record::name(&self.seen.snapshot));
+        let (client, name) = (self.taker.context.client(), record::name(&self.observed.snapshot));
         let key =
             if self.record()?.0.draft.sha256.is_empty() { record::SEALED_KEYS } else { record::FINAL_KEYS };
         let sealed = read_value(client, Holder::Secret, self.namespace, &name, key).await?;
@@ -290,10 +295,10 @@ impl Actor<'_> {
             self.taker.slots.release(&self.reconcile.key);
             asked.await
         };
-        let record = self.seen.record.as_ref().map(|(record, _)| record);
+        let record = self.observed.record.as_ref().map(|(record, _)| record);
         let is_uploaded = record.is_some_and(|it| matches!(it.stage, Stage::ReadBack | Stage::StoreManifest));
         let taken_at = record.and_then(|it| it.draft.taken_at.as_ref());
-        let waits = is_uploaded && taken_at.is_some_and(|at| self.seen.now < at.0 + FOR_SESSION);
+        let waits = is_uploaded && taken_at.is_some_and(|at| self.observed.now < at.0 + FOR_SESSION);
         store.map_err(|why| {
             self.taker.slots.release(&self.reconcile.key);
             if waits { anyhow::Error::msg(why) } else { Refusal(ROLE_UNAVAILABLE, why).into() }
@@ -307,18 +312,18 @@ impl Actor<'_> {
 
     async fn keyring(&self) -> anyhow::Result<Option<Keyring>> {
         encryption::read(
-            self.seen.place(self.taker)?.client(),
+            self.observed.place(self.taker)?.client(),
             self.namespace,
-            &self.seen.snapshot.spec.cluster_name,
+            &self.observed.snapshot.spec.cluster_name,
         )
         .await
     }
 
     fn record(&self) -> anyhow::Result<&(Record, String)> {
-        self.seen.record.as_ref().context("there is no record")
+        self.observed.record.as_ref().context("there is no record")
     }
 
     fn database(&self) -> anyhow::Result<&Found> {
-        self.seen.database.iter().flatten().next().context("the database was not found")
+        self.observed.database.iter().flatten().next().context("the database was not found")
     }
 }

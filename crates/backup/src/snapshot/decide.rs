@@ -71,16 +71,18 @@ pub enum Action {
     Keep,
 }
 
-pub fn decide(seen: &Observed) -> Step {
-    if (seen.is_filtered && seen.subject.is_none()) || seen.snapshot.metadata.deletion_timestamp.is_some() {
+pub fn decide(observed: &Observed) -> Step {
+    if (observed.is_filtered && observed.subject.is_none())
+        || observed.snapshot.metadata.deletion_timestamp.is_some()
+    {
         return Step::Settled;
     }
-    if !seen.snapshot.is_pending() {
-        return finished(seen);
+    if !observed.snapshot.is_pending() {
+        return finished(observed);
     }
-    let record = match &seen.record {
+    let record = match &observed.record {
         Some((record, _)) => record,
-        None if seen.jobs.is_empty() => return upload(seen),
+        None if observed.jobs.is_empty() => return upload(observed),
         // A new record could have another key than the file of that Job.
         None => {
             return fail(Refusal(
@@ -89,36 +91,36 @@ pub fn decide(seen: &Observed) -> Step {
             ));
         }
     };
-    let began = record.draft.taken_at.as_ref().map_or(seen.now, |time| time.0);
-    match seen.hosting_obstacle() {
-        Some(Obstacle::NotYet(why)) => return unavailable(seen, began + FOR_DISTANT_JOB, why),
+    let began = record.draft.taken_at.as_ref().map_or(observed.now, |time| time.0);
+    match observed.hosting_obstacle() {
+        Some(Obstacle::NotYet(why)) => return unavailable(observed, began + FOR_DISTANT_JOB, why),
         Some(Obstacle::Never(refusal)) => return fail(refusal.clone()),
         None => {}
     }
-    let outcome = match &seen.node_job {
-        Some(Reach::Yes(Outcome::Running { .. })) if seen.now >= began + FOR_DISTANT_JOB => {
+    let outcome = match &observed.node_job {
+        Some(Reach::Yes(Outcome::Running { .. })) if observed.now >= began + FOR_DISTANT_JOB => {
             let why = "The Job in the workload cluster has not ended; check the controllers of that cluster";
             return fail(Refusal(JOB_FAILED, why.to_owned()));
         }
         Some(Reach::Yes(outcome)) => Some(outcome),
-        Some(Reach::No(why)) => return unavailable(seen, began + FOR_DATABASE, why),
-        None => seen.job(record.stage).map(|job| &job.outcome),
+        Some(Reach::No(why)) => return unavailable(observed, began + FOR_DATABASE, why),
+        None => observed.job(record.stage).map(|job| &job.outcome),
     };
     match outcome {
         Some(Outcome::Running { message, look_again }) => {
             Step::Follow(record.stage, message.clone(), *look_again)
         }
-        Some(Outcome::Failed(failure)) => after_failure(seen, record, failure),
+        Some(Outcome::Failed(failure)) => after_failure(observed, record, failure),
         Some(Outcome::Done(report)) => advance(record, report),
-        None if matches!(record.stage, Stage::Take | Stage::TakeOnNode) => upload(seen),
+        None if matches!(record.stage, Stage::Take | Stage::TakeOnNode) => upload(observed),
         None => Step::Act(Action::StartJob(record.stage)),
     }
 }
 
 /// A gateway that drops the condition spoils the signature, and so does the program in an older `--snapshot-image`. Stores
 /// report that in several ways.
-fn after_failure(seen: &Observed, record: &Record, failure: &Failure) -> Step {
-    let job = seen.job(record.stage).map(|job| job.uid.clone());
+fn after_failure(observed: &Observed, record: &Record, failure: &Failure) -> Step {
+    let job = observed.job(record.stage).map(|job| job.uid.clone());
     let may_be_the_condition = record.stage != Stage::ReadBack
         && matches!(failure.cause, Cause::WrongCredentials | Cause::InvalidStore | Cause::AccessDenied);
     match &record.refused_job {
@@ -147,13 +149,13 @@ fn advance(record: &Record, report: &Report) -> Step {
     Step::Act(Action::Advance(Box::new(Record { stage, draft, refused_job: record.refused_job.clone() })))
 }
 
-fn upload(seen: &Observed) -> Step {
-    let (snapshot, requested) = (&seen.snapshot, seen.snapshot.time());
+fn upload(observed: &Observed) -> Step {
+    let (snapshot, requested) = (&observed.snapshot, observed.snapshot.time());
     let cluster = &snapshot.spec.cluster_name;
     let refuse = |reason, why| {
-        if seen.now < requested + FOR_SPEC { Step::Wait(why) } else { fail(Refusal(reason, why)) }
+        if observed.now < requested + FOR_SPEC { Step::Wait(why) } else { fail(Refusal(reason, why)) }
     };
-    let Some(subject) = &seen.subject else {
+    let Some(subject) = &observed.subject else {
         let why = format!(
             "This namespace has no cluster {cluster} with a k0smotron control plane; check spec.clusterName"
         );
@@ -179,14 +181,14 @@ fn upload(seen: &Observed) -> Step {
             return refuse(DATABASE_UNAVAILABLE, format!("Cluster {cluster} is hibernated; wake it first"));
         }
         State::Restoring => {
-            return unavailable(seen, requested + FOR_DATABASE, "the cluster is being restored");
+            return unavailable(observed, requested + FOR_DATABASE, "the cluster is being restored");
         }
         State::Serving | State::Other => {}
     }
-    let database = seen.hosting_obstacle().map(Err).or(seen.database.as_ref().map(Result::as_ref));
-    let found = match (database, &seen.record) {
+    let database = observed.hosting_obstacle().map(Err).or(observed.database.as_ref().map(Result::as_ref));
+    let found = match (database, &observed.record) {
         (None, _) => return Step::Queue(storage),
-        (Some(Err(Obstacle::NotYet(why))), _) => return unavailable(seen, requested + FOR_DATABASE, why),
+        (Some(Err(Obstacle::NotYet(why))), _) => return unavailable(observed, requested + FOR_DATABASE, why),
         (Some(Err(Obstacle::Never(refusal))), _) => return fail(refusal.clone()),
         (Some(Ok(found)), Some((record, _))) if found.data_id != record.draft.data_id => {
             let why = format!("Cluster {cluster} has been replaced; create a new Snapshot");
@@ -208,7 +210,7 @@ fn upload(seen: &Observed) -> Step {
         s3: backup.s3.spelled_out(),
         encryption_secret_name: backup.encryption_secret_name.clone(),
         path: snapshot_format::file_path(prefix, &subject.namespace, cluster, &snapshot.name_any(), &uid),
-        taken_at: Some(Time(seen.now)),
+        taken_at: Some(Time(observed.now)),
         storage,
         version: found.version,
         etcd_prefix: found.etcd_prefix,
@@ -228,32 +230,32 @@ fn first_stage(source: &Source) -> Stage {
     }
 }
 
-fn unavailable(seen: &Observed, deadline: Timestamp, why: &str) -> Step {
-    let cluster = &seen.snapshot.spec.cluster_name;
+fn unavailable(observed: &Observed, deadline: Timestamp, why: &str) -> Step {
+    let cluster = &observed.snapshot.spec.cluster_name;
     let why = format!("Cannot read the database: {why}; see kubectl k0smotron describe {cluster}");
-    if seen.now < deadline { Step::Wait(why) } else { fail(Refusal(DATABASE_UNAVAILABLE, why)) }
+    if observed.now < deadline { Step::Wait(why) } else { fail(Refusal(DATABASE_UNAVAILABLE, why)) }
 }
 
 fn fail(refusal: Refusal) -> Step {
     Step::Act(Action::Fail(refusal))
 }
 
-fn finished(seen: &Observed) -> Step {
-    if let Some((stage, _)) = seen.jobs.iter().find(|(stage, _)| *stage != Stage::DeleteFiles) {
+fn finished(observed: &Observed) -> Step {
+    if let Some((stage, _)) = observed.jobs.iter().find(|(stage, _)| *stage != Stage::DeleteFiles) {
         return Step::Act(Action::RemoveJob(*stage));
     }
-    if seen.record.is_some() {
+    if observed.record.is_some() {
         return Step::Act(Action::RemoveRecord);
     }
-    let (name, subject, all) = (seen.snapshot.name_any(), seen.subject.as_ref(), &seen.siblings);
-    let next = subject.and_then(|subject| retention::next_to_expire(subject, &seen.neighbours, all));
+    let (name, subject, all) = (observed.snapshot.name_any(), observed.subject.as_ref(), &observed.siblings);
+    let next = subject.and_then(|subject| retention::next_to_expire(subject, &observed.neighbours, all));
     let has_expired = next.is_some_and(|next| next.name_any() == name);
     let last_success = subject.and_then(|subject| subject.last_success(all)).map(api::Snapshot::time);
-    match seen.job(Stage::DeleteFiles).map(|job| (&job.outcome, job.created)) {
-        None if subject.is_some_and(|it| retention::must_be_marked(it, &seen.snapshot)) => {
+    match observed.job(Stage::DeleteFiles).map(|job| (&job.outcome, job.created)) {
+        None if subject.is_some_and(|it| retention::must_be_marked(it, &observed.snapshot)) => {
             Step::Act(Action::Keep)
         }
-        None if has_expired => match seen.hosting_obstacle() {
+        None if has_expired => match observed.hosting_obstacle() {
             Some(Obstacle::NotYet(why)) => Step::Wait((*why).to_owned()),
             Some(Obstacle::Never(Refusal(_, why))) => Step::NotDeleted(why.clone()),
             None => Step::Act(Action::StartJob(Stage::DeleteFiles)),
@@ -263,7 +265,7 @@ fn finished(seen: &Observed) -> Step {
         Some((Outcome::Done(_), _)) => Step::Delete,
         // A Job that is stopped may have deleted the file already, so only a restore is worth that doubt.
         Some((Outcome::Running { message, look_again }, _))
-            if seen.neighbours.iter().all(|it| it.restore.as_ref() != Some(&name)) =>
+            if observed.neighbours.iter().all(|it| it.restore.as_ref() != Some(&name)) =>
         {
             Step::Follow(Stage::DeleteFiles, message.clone(), *look_again)
         }

@@ -8,16 +8,16 @@ use super::Refusal;
 use super::observe::Observed;
 use crate::subject::Encryption;
 
-pub fn check(seen: &Observed, before: Option<&Keyring>, now: Option<&Keyring>) -> Result<(), Refusal> {
+pub fn check(observed: &Observed, before: Option<&Keyring>, now: Option<&Keyring>) -> Result<(), Refusal> {
     let writer = before.map_or(Keyring::PLAIN, |it| it.fact().writer());
-    let encryption = seen.subject.as_ref().map_or(Encryption::Off, |it| it.encryption);
+    let encryption = observed.subject.as_ref().map_or(Encryption::Off, |it| it.encryption);
     let fault = match now {
         None if before.is_some() || encryption != Encryption::Off => "is missing or damaged",
         Some(_) if encryption == Encryption::Unusable => "does not have the keys of the API servers",
         Some(now) if !now.fact().names.iter().any(|it| it == writer) => "was replaced during the copy",
         _ => return Ok(()),
     };
-    let secret = encryption::secret_name(&seen.snapshot.spec.cluster_name);
+    let secret = encryption::secret_name(&observed.snapshot.spec.cluster_name);
     let why = format!(
         "Secret {secret} (spec.secretsEncryption) {fault}, so a restore could not read the cluster's Secrets; see the \
          condition SecretsEncrypted of the control plane, and create a new Snapshot"

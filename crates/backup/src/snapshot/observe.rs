@@ -91,7 +91,7 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
     for key in super::keys_of(&taker.all, &reconcile.key.namespace, cluster) {
         siblings.extend(reconcile.get(&taker.all, &key).await?);
     }
-    let mut seen = Observed {
+    let mut observed = Observed {
         snapshot: snapshot.clone(),
         now: reconcile.now,
         is_filtered: taker.context.scope().watch_filter.is_some(),
@@ -101,36 +101,36 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
         record: record.map(|it| (it.fact.clone(), it.uid().to_owned())),
         ..Observed::default()
     };
-    if let Some(subject) = &mut seen.subject
+    if let Some(subject) = &mut observed.subject
         && let Some(name) = &subject.restore
     {
         subject.restored_to = reconcile.get_here(&taker.all, name).await?.map(|it| it.fact.time());
     }
     if let Some(cluster) = hosted {
-        seen.hosting = hosting::find(backups, cluster).await;
+        observed.hosting = hosting::find(backups, cluster).await;
     }
-    if seen.hosting_obstacle().is_some() {
+    if observed.hosting_obstacle().is_some() {
         // An outage there must not keep the Snapshots of other clusters waiting.
         taker.slots.release(&reconcile.key);
-        return Ok(seen);
+        return Ok(observed);
     }
-    let elsewhere = seen.hosting_place().map(|it| backups.snapshots.in_hosting_cluster(&it.context));
+    let elsewhere = observed.hosting_place().map(|it| backups.snapshots.in_hosting_cluster(&it.context));
     for stage in Stage::HERE {
         let job =
             elsewhere.as_ref().unwrap_or(&backups.snapshots).job(reconcile, &stage.job(snapshot)).await?;
-        seen.jobs.extend(job.map(|job| (stage, job)));
+        observed.jobs.extend(job.map(|job| (stage, job)));
     }
-    let stage = seen.record.as_ref().filter(|_| snapshot.is_pending()).map(|(record, _)| record.stage);
-    if stage == Some(Stage::TakeOnNode) && seen.subject.is_some() {
-        seen.node_job = node_job::observe(&backups.options.workloads, reconcile).await?;
+    let stage = observed.record.as_ref().filter(|_| snapshot.is_pending()).map(|(record, _)| record.stage);
+    if stage == Some(Stage::TakeOnNode) && observed.subject.is_some() {
+        observed.node_job = node_job::observe(&backups.options.workloads, reconcile).await?;
     }
 
-    let force = stage.is_some() || is_awaited(taker, &seen).await?;
+    let force = stage.is_some() || is_awaited(taker, &observed).await?;
     let claim = || taker.slots.claim(&reconcile.key, cluster, reconcile.now, force);
-    if let (Step::Queue(database), Some(subject)) = (decide(&seen), &seen.subject)
+    if let (Step::Queue(database), Some(subject)) = (decide(&observed), &observed.subject)
         && claim()
     {
-        let place = seen.place(taker)?;
+        let place = observed.place(taker)?;
         if let Some(cluster) = hosted {
             let set = stateful_set(place, subject, database).await?;
             let objects = Hosted {
@@ -139,14 +139,14 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
                 pods: pods(place, subject, set.as_ref()).await?,
                 set,
             };
-            seen.database = Some(objects.find(database, reconcile.now));
+            observed.database = Some(objects.find(database, reconcile.now));
         } else if let Some(control_plane) = on_machines {
             let owner =
                 Api::namespaced(taker.context.client().clone(), &subject.namespace).get_opt(cluster).await?;
             let controllers = format!("{LABEL_CLUSTER_NAME}={cluster},{LABEL_CONTROL_PLANE}");
             let (machines, configs) =
                 (list(place, subject, &controllers).await?, list(place, subject, &controllers).await?);
-            seen.database = Some(source::on_machines(
+            observed.database = Some(source::on_machines(
                 control_plane,
                 owner.as_ref(),
                 &machines,
@@ -156,23 +156,23 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
             ));
         }
     }
-    if stage.is_some() && seen.subject.is_some() {
+    if stage.is_some() && observed.subject.is_some() {
         claim();
-    } else if !matches!(seen.database, Some(Ok(_))) {
+    } else if !matches!(observed.database, Some(Ok(_))) {
         taker.slots.release(&reconcile.key);
     }
-    Ok(seen)
+    Ok(observed)
 }
 
 /// Whether a cluster's API is down until this final Snapshot is taken. Anyone can set the label, so the record decides.
-async fn is_awaited(taker: &Taker, seen: &Observed) -> anyhow::Result<bool> {
-    let is_final = seen.snapshot.is_pending() && seen.snapshot.trigger() == Some(FINAL);
-    let Some(subject) = seen.subject.as_ref().filter(|it| is_final && it.state != State::Serving) else {
+async fn is_awaited(taker: &Taker, observed: &Observed) -> anyhow::Result<bool> {
+    let is_final = observed.snapshot.is_pending() && observed.snapshot.trigger() == Some(FINAL);
+    let Some(subject) = observed.subject.as_ref().filter(|it| is_final && it.state != State::Serving) else {
         return Ok(false);
     };
-    let maps: Vec<ConfigMap> = list(seen.place(taker)?, subject, &selector(subject, "cluster")).await?;
+    let maps: Vec<ConfigMap> = list(observed.place(taker)?, subject, &selector(subject, "cluster")).await?;
     Ok(maps.iter().find_map(|map| map.data.as_ref()?.get("finalSnapshot"))
-        == seen.snapshot.metadata.name.as_ref())
+        == observed.snapshot.metadata.name.as_ref())
 }
 
 fn if_restoring(control_plane: &impl ControlPlane) -> Option<Subject> {

@@ -15,13 +15,13 @@ use super::record::Stage;
 /// Slots, databases and Jobs in other clusters trigger nothing, because they matter only for moments.
 const POLL: Duration = Duration::from_secs(2);
 
-pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
-    let (snapshot, step) = (&seen.snapshot, decide(seen));
+pub fn plan(observed: &Observed) -> Plan<SnapshotStatus, Action> {
+    let (snapshot, step) = (&observed.snapshot, decide(observed));
     let mut plan = Plan::nothing(name(&step), "");
     if step == Step::Settled && snapshot.is_pending() {
         return plan;
     }
-    let condition = condition(seen, &step);
+    let condition = condition(observed, &step);
     if condition.status == ConditionStatus::False {
         plan.events.push(Event::of(&condition, true));
     }
@@ -31,9 +31,9 @@ pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
         Some(SnapshotStatus { observed_generation: snapshot.metadata.generation, conditions: Vec::new() });
     match step {
         Step::Queue(_) | Step::Wait(_) | Step::Follow(Stage::TakeOnNode, ..) => plan.next = Next::In(POLL),
-        Step::Follow(..) if seen.hosting.is_some() => plan.next = Next::In(POLL),
+        Step::Follow(..) if observed.hosting.is_some() => plan.next = Next::In(POLL),
         Step::Follow(_, _, Some(time)) => {
-            plan.next = Next::In(time.duration_since(seen.now).unsigned_abs().max(POLL));
+            plan.next = Next::In(time.duration_since(observed.now).unsigned_abs().max(POLL));
         }
         Step::Settled | Step::Follow(..) => {}
         Step::NotDeleted(why) => {
@@ -46,7 +46,7 @@ pub fn plan(seen: &Observed) -> Plan<SnapshotStatus, Action> {
                 ObjectId::of::<Snapshot>(&snapshot.namespace().unwrap_or_default(), &snapshot.name_any());
             plan.effects.push(Effect::Delete { what, uid: snapshot.uid().unwrap_or_default() });
             // A Snapshot owns no Job there. That goes second, because it shows that the files are gone.
-            if seen.hosting.is_some() && seen.job(Stage::DeleteFiles).is_some() {
+            if observed.hosting.is_some() && observed.job(Stage::DeleteFiles).is_some() {
                 plan.effects.push(Effect::Act(Action::RemoveJob(Stage::DeleteFiles)));
             }
         }
@@ -75,8 +75,8 @@ fn name(step: &Step) -> &'static str {
 }
 
 /// It is False only when nothing will change any more, so that those who wait for it can stop.
-fn condition(seen: &Observed, step: &Step) -> Condition {
-    let snapshot = &seen.snapshot;
+fn condition(observed: &Observed, step: &Step) -> Condition {
+    let snapshot = &observed.snapshot;
     if let Some((reason, why)) = snapshot.failure() {
         return Condition::copied(ready::TYPE, false, reason, why);
     }
@@ -93,7 +93,7 @@ fn condition(seen: &Observed, step: &Step) -> Condition {
             errors => Condition::new(ready::TYPE, false, reason::INVALID_SPEC, ValidationError::join(errors)),
         };
     }
-    let reason = match seen.record.as_ref().map(|(record, _)| record.stage) {
+    let reason = match observed.record.as_ref().map(|(record, _)| record.stage) {
         None => ready::WAITING,
         Some(Stage::Take | Stage::TakeOnNode) => ready::TAKING,
         Some(_) => ready::VERIFYING,
@@ -103,7 +103,9 @@ fn condition(seen: &Observed, step: &Step) -> Condition {
         Step::Follow(Stage::TakeOnNode, message, _) => {
             format!("In kube-system of the workload cluster: {message}")
         }
-        Step::Follow(_, message, _) if seen.hosting.is_some() => format!("In the hosting cluster: {message}"),
+        Step::Follow(_, message, _) if observed.hosting.is_some() => {
+            format!("In the hosting cluster: {message}")
+        }
         Step::Wait(message) | Step::Follow(_, message, _) => message.clone(),
         _ => String::new(),
     };

@@ -24,7 +24,7 @@ impl Slots {
     /// others. With `force` the Snapshot gets one in any case, but not at their cost.
     pub fn claim(&self, snapshot: &Key, cluster: &str, now: Timestamp, force: bool) -> bool {
         let mut taken = self.taken();
-        taken.retain(|key, (_, seen)| key != snapshot && now < *seen + LONGEST);
+        taken.retain(|key, (_, observed)| key != snapshot && now < *observed + LONGEST);
         let is_busy = taken.iter().any(|(key, (of, _))| key.namespace == snapshot.namespace && of == cluster);
         let share = self.limit - self.limit / 3;
         let mut used: HashMap<&str, usize> = HashMap::new();

@@ -14,8 +14,8 @@ fn forbidden() -> Obstacle {
     Obstacle::Never(Refusal(JOB_FAILED, "may not list jobs".into()))
 }
 
-fn step(seen: &Observed, obstacle: Obstacle, minute: i64) -> Step {
-    decide(&Observed { hosting: Some(Err(obstacle)), now: at(minute), ..seen.clone() })
+fn step(observed: &Observed, obstacle: Obstacle, minute: i64) -> Step {
+    decide(&Observed { hosting: Some(Err(obstacle)), now: at(minute), ..observed.clone() })
 }
 
 fn begun(stage: Stage) -> Observed {
@@ -26,29 +26,30 @@ fn begun(stage: Stage) -> Observed {
 #[test]
 fn s_12_an_outage_starts_no_job_and_is_waited_for_as_long_as_one_could_run() {
     let requested = observed(vec![pending(1)]);
-    for (seen, last_minute) in [(requested, 10), (begun(Stage::Take), 70), (begun(Stage::StoreManifest), 70)]
+    for (observed, last_minute) in
+        [(requested, 10), (begun(Stage::Take), 70), (begun(Stage::StoreManifest), 70)]
     {
         assert!(
-            matches!(step(&seen, OUTAGE, last_minute), Step::Wait(why) if why.contains("hosting cluster"))
+            matches!(step(&observed, OUTAGE, last_minute), Step::Wait(why) if why.contains("hosting cluster"))
         );
-        assert!(matches!(step(&seen, OUTAGE, last_minute + 1), Step::Act(Action::Fail(_))));
+        assert!(matches!(step(&observed, OUTAGE, last_minute + 1), Step::Act(Action::Fail(_))));
     }
 }
 
 #[test]
 fn h_130_a_missing_right_fails_a_snapshot_at_once() {
-    for seen in [observed(vec![pending(1)]), begun(Stage::StoreManifest)] {
+    for observed in [observed(vec![pending(1)]), begun(Stage::StoreManifest)] {
         assert!(
-            matches!(step(&seen, forbidden(), 1), Step::Act(Action::Fail(it)) if it.1.contains("list jobs"))
+            matches!(step(&observed, forbidden(), 1), Step::Act(Action::Fail(it)) if it.1.contains("list jobs"))
         );
     }
 }
 
 #[test]
 fn a_cluster_without_a_bucket_hears_of_that_and_not_of_its_hosting_cluster() {
-    let seen =
+    let observed =
         Observed { subject: Some(Subject { backup: None, ..subject() }), ..observed(vec![pending(1)]) };
-    assert!(matches!(step(&seen, OUTAGE, 2), Step::Act(Action::Fail(it)) if it.0 == NOT_CONFIGURED));
+    assert!(matches!(step(&observed, OUTAGE, 2), Step::Act(Action::Fail(it)) if it.0 == NOT_CONFIGURED));
 }
 
 #[test]

@@ -12,7 +12,7 @@ fn born(key: u8) -> Keyring {
 }
 
 /// Of a cluster that may ask for encryption, and may have a condition with this reason.
-fn seen(is_wanted: bool, reason: Option<&str>) -> Observed {
+fn observed(is_wanted: bool, reason: Option<&str>) -> Observed {
     let mut cluster = json!(cluster());
     cluster["spec"]["secretsEncryption"] = json!(is_wanted.then(|| json!({"keyGeneration": 1})));
     if let Some(reason) = reason {
@@ -30,18 +30,18 @@ fn no_snapshot_lacks_the_keys_of_its_secrets() {
     let added = Change::Add(2).apply(Some(born(1)), [3; 32]);
     let first = Change::Create(Start::Running, 1).apply(None, [4; 32]);
     let cases = [
-        (seen(false, None), None, None, true),
-        (seen(true, Some("InvalidSpec")), None, None, true),
-        (seen(true, None), None, Some(&first), true),
-        (seen(true, Some("Encrypted")), Some(&ring), Some(&added), true),
-        (seen(true, None), None, None, false),
-        (seen(false, Some("Encrypted")), None, None, false),
-        (seen(true, Some("KeysUnusable")), Some(&ring), Some(&ring), false),
-        (seen(true, Some("Encrypted")), Some(&ring), Some(&other), false),
-        (Observed { subject: None, ..seen(false, None) }, Some(&ring), None, false),
+        (observed(false, None), None, None, true),
+        (observed(true, Some("InvalidSpec")), None, None, true),
+        (observed(true, None), None, Some(&first), true),
+        (observed(true, Some("Encrypted")), Some(&ring), Some(&added), true),
+        (observed(true, None), None, None, false),
+        (observed(false, Some("Encrypted")), None, None, false),
+        (observed(true, Some("KeysUnusable")), Some(&ring), Some(&ring), false),
+        (observed(true, Some("Encrypted")), Some(&ring), Some(&other), false),
+        (Observed { subject: None, ..observed(false, None) }, Some(&ring), None, false),
     ];
-    for (case, (seen, before, now, is_good)) in cases.into_iter().enumerate() {
-        assert_eq!(keyring::check(&seen, before, now).is_ok(), is_good, "case {case}");
+    for (case, (observed, before, now, is_good)) in cases.into_iter().enumerate() {
+        assert_eq!(keyring::check(&observed, before, now).is_ok(), is_good, "case {case}");
     }
 }
 

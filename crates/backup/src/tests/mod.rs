@@ -88,6 +88,6 @@ fn running() -> Outcome {
     Outcome::Running { message: "running".into(), look_again: None }
 }
 
-fn set_job(seen: &mut Observed, stage: Stage, outcome: Outcome) {
-    seen.jobs = vec![(stage, JobState { uid: "job".into(), created: seen.now, outcome })];
+fn set_job(observed: &mut Observed, stage: Stage, outcome: Outcome) {
+    observed.jobs = vec![(stage, JobState { uid: "job".into(), created: observed.now, outcome })];
 }

@@ -15,49 +15,49 @@ fn expired() -> Observed {
     observed(vec![stored(1), stored(2), stored(3)])
 }
 
-fn file(seen: &mut Observed) -> &mut Stored {
-    seen.siblings[0].spec.stored.as_mut().unwrap()
+fn file(observed: &mut Observed) -> &mut Stored {
+    observed.siblings[0].spec.stored.as_mut().unwrap()
 }
 
-fn names_it(seen: &mut Observed) {
-    seen.neighbours.push(Subject { restore: Some("s1".into()), ..subject() });
+fn names_it(observed: &mut Observed) {
+    observed.neighbours.push(Subject { restore: Some("s1".into()), ..subject() });
 }
 
 #[test]
 fn s_4_files_are_deleted_on_live_reads_and_before_their_snapshot() {
-    let mut seen = expired();
-    assert_eq!((decide(&seen), plan(&seen).disruptive), (DELETE_FILES, true));
-    set_job(&mut seen, Stage::DeleteFiles, running());
-    assert_eq!(plan(&seen).effects, []);
-    set_job(&mut seen, Stage::DeleteFiles, Outcome::Done(Report::default()));
-    assert_eq!(decide(&seen), Step::Delete);
+    let mut observed = expired();
+    assert_eq!((decide(&observed), plan(&observed).disruptive), (DELETE_FILES, true));
+    set_job(&mut observed, Stage::DeleteFiles, running());
+    assert_eq!(plan(&observed).effects, []);
+    set_job(&mut observed, Stage::DeleteFiles, Outcome::Done(Report::default()));
+    assert_eq!(decide(&observed), Step::Delete);
 }
 
 #[test]
 fn s_4_s_6_what_may_be_needed_or_is_not_ours_stays() {
     let changes: [fn(&mut Observed); _] = [
         names_it,
-        |seen| seen.neighbours.push(Subject { state: State::Restoring, ..subject() }),
-        |seen| seen.subject = None,
-        |seen| seen.subject = Some(Subject { backup: None, ..subject() }),
-        |seen| seen.subject = Some(Subject { state: State::Hibernated, ..subject() }),
-        |seen| seen.subject = Some(Subject { created: at(4), ..subject() }),
-        |seen| seen.siblings[0].labels_mut().clear(),
-        |seen| seen.siblings[2] = failed(3),
-        |seen| seen.siblings[2] = pending(3),
-        |seen| file(seen).data_id = "former".into(),
-        |seen| file(seen).format = 3,
-        |seen| file(seen).s3.bucket = "other".into(),
-        |seen| file(seen).s3.endpoint = Some("https://example.com".into()),
-        |seen| file(seen).path = "p/other/shop/s1-0123abcd.age".into(),
-        |seen| file(seen).path = "p/team/shop/s3-0123abcd.age".into(),
-        |seen| file(seen).path = "p/team/shop/s1-by-hand-0123abcd.age".into(),
-        |seen| file(seen).path = "p/team/shop/s1-/../../other/a.age".into(),
+        |observed| observed.neighbours.push(Subject { state: State::Restoring, ..subject() }),
+        |observed| observed.subject = None,
+        |observed| observed.subject = Some(Subject { backup: None, ..subject() }),
+        |observed| observed.subject = Some(Subject { state: State::Hibernated, ..subject() }),
+        |observed| observed.subject = Some(Subject { created: at(4), ..subject() }),
+        |observed| observed.siblings[0].labels_mut().clear(),
+        |observed| observed.siblings[2] = failed(3),
+        |observed| observed.siblings[2] = pending(3),
+        |observed| file(observed).data_id = "former".into(),
+        |observed| file(observed).format = 3,
+        |observed| file(observed).s3.bucket = "other".into(),
+        |observed| file(observed).s3.endpoint = Some("https://example.com".into()),
+        |observed| file(observed).path = "p/other/shop/s1-0123abcd.age".into(),
+        |observed| file(observed).path = "p/team/shop/s3-0123abcd.age".into(),
+        |observed| file(observed).path = "p/team/shop/s1-by-hand-0123abcd.age".into(),
+        |observed| file(observed).path = "p/team/shop/s1-/../../other/a.age".into(),
     ];
     for (number, change) in changes.iter().enumerate() {
-        let mut seen = expired();
-        change(&mut seen);
-        assert_eq!(decide(&seen), Step::Settled, "case {number}");
+        let mut observed = expired();
+        change(&mut observed);
+        assert_eq!(decide(&observed), Step::Settled, "case {number}");
     }
 }
 
@@ -69,39 +69,40 @@ fn s_4_another_spelling_of_the_endpoint_is_the_same_store() {
         ("https://s3.example.com:9000", Step::Settled),
         ("https://s3.example.com/other", Step::Settled),
     ] {
-        let mut seen = expired();
-        for it in &mut seen.siblings {
+        let mut observed = expired();
+        for it in &mut observed.siblings {
             it.spec.stored.as_mut().unwrap().s3.endpoint = Some("https://s3.example.com".into());
         }
-        seen.subject.as_mut().unwrap().backup.as_mut().unwrap().s3.endpoint = Some(spelling.into());
-        assert_eq!(decide(&seen), step, "{spelling}");
+        observed.subject.as_mut().unwrap().backup.as_mut().unwrap().s3.endpoint = Some(spelling.into());
+        assert_eq!(decide(&observed), step, "{spelling}");
     }
 }
 
 #[test]
 fn s_4_retention_goes_on_when_the_bucket_moves_from_the_endpoint_to_the_prefix() {
     for (prefix, step) in [("b/p", DELETE_FILES), ("p", Step::Settled)] {
-        let mut seen = expired();
-        for it in &mut seen.siblings {
+        let mut observed = expired();
+        for it in &mut observed.siblings {
             it.spec.stored.as_mut().unwrap().s3.endpoint = Some("https://s3.example.com/b".into());
         }
         let (stored, backup) =
-            (file(&mut seen).clone(), seen.subject.as_mut().unwrap().backup.as_mut().unwrap());
+            (file(&mut observed).clone(), observed.subject.as_mut().unwrap().backup.as_mut().unwrap());
         (backup.s3.endpoint, backup.s3.prefix) = (Some("s3.example.com".into()), Some(prefix.into()));
         assert_eq!(crate::retention::present_path(backup, &stored).unwrap(), "b/p/team/shop/s1-0123abcd.age");
-        assert_eq!(decide(&seen), step);
+        assert_eq!(decide(&observed), step);
     }
 }
 
 #[test]
 fn s_4_what_a_restore_has_undone_stays_until_the_user_releases_it() {
     let restored = Subject { restored_to: Some(at(1)), restored_at: Some(at(3)), ..subject() };
-    let mut seen = Observed { subject: Some(restored.clone()), ..observed([2, 4, 5, 6].map(stored).into()) };
+    let mut observed =
+        Observed { subject: Some(restored.clone()), ..observed([2, 4, 5, 6].map(stored).into()) };
     let next = |subject: &Subject, all: &[Snapshot]| next_to_expire(subject, &[], all).unwrap().name_any();
-    assert_eq!((decide(&seen), &*next(&restored, &seen.siblings)), (Step::Act(Action::Keep), "s4"));
+    assert_eq!((decide(&observed), &*next(&restored, &observed.siblings)), (Step::Act(Action::Keep), "s4"));
     for (value, subject, expected) in [("true", subject(), "s4"), ("false", restored, "s2")] {
-        seen.siblings[0].annotations_mut().insert(api::snapshot::KEEP.into(), value.into());
-        assert_eq!(next(&subject, &seen.siblings), expected);
+        observed.siblings[0].annotations_mut().insert(api::snapshot::KEEP.into(), value.into());
+        assert_eq!(next(&subject, &observed.siblings), expected);
     }
 }
 
@@ -135,29 +136,29 @@ fn s_10_snapshots_before_an_upgrade_or_a_deletion_stay_until_they_are_released_o
 #[test]
 fn the_failures_of_a_deletion_that_waits_do_not_pile_up() {
     let all = (1..=4).map(|minute| before("deletion", failed(minute))).collect();
-    let seen = Observed { subject: Some(Subject { state: State::Other, ..subject() }), ..observed(all) };
-    assert_eq!(decide(&seen), Step::Delete);
+    let observed = Observed { subject: Some(Subject { state: State::Other, ..subject() }), ..observed(all) };
+    assert_eq!(decide(&observed), Step::Delete);
 }
 
 #[test]
 fn a_deletion_is_stopped_for_a_restore() {
-    let mut seen = expired();
-    set_job(&mut seen, Stage::DeleteFiles, running());
-    names_it(&mut seen);
-    assert_eq!(decide(&seen), STOP);
+    let mut observed = expired();
+    set_job(&mut observed, Stage::DeleteFiles, running());
+    names_it(&mut observed);
+    assert_eq!(decide(&observed), STOP);
 }
 
 #[test]
 fn a_refused_deletion_is_reported_and_repeated_after_the_next_success() {
-    let mut seen = expired();
-    set_job(&mut seen, Stage::DeleteFiles, Outcome::Failed(Failure::new(Cause::AccessDenied, "denied")));
-    let plan = plan(&seen);
+    let mut observed = expired();
+    set_job(&mut observed, Stage::DeleteFiles, Outcome::Failed(Failure::new(Cause::AccessDenied, "denied")));
+    let plan = plan(&observed);
     assert_eq!(
         (&*plan.events[0].reason, plan.effects.len(), plan.next),
         ("NotDeleted", 0, reconcile::Next::OnChange)
     );
-    seen.siblings.push(stored(4));
-    assert_eq!(decide(&seen), STOP);
+    observed.siblings.push(stored(4));
+    assert_eq!(decide(&observed), STOP);
 }
 
 #[test]

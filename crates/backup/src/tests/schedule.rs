@@ -7,35 +7,35 @@ use super::*;
 use crate::gauges;
 use crate::schedule::{Observed, due, plan};
 
-fn seen(snapshots: Vec<Snapshot>, minute: i64) -> Observed {
+fn observed(snapshots: Vec<Snapshot>, minute: i64) -> Observed {
     Observed { subject: subject(), snapshots, now: at(minute) }
 }
 
 #[test]
 fn the_first_snapshot_is_taken_at_once_whatever_a_former_cluster_has_left() {
     let first = Effect::create(request("team", "shop-20260601-0002", "shop", SCHEDULED));
-    assert_eq!(plan(&seen(vec![stored(-1)], 2)).effects, [first]);
+    assert_eq!(plan(&observed(vec![stored(-1)], 2)).effects, [first]);
 }
 
 #[test]
 fn clusters_with_one_schedule_are_spread_over_five_minutes() {
     let of = |number: i32| Subject { cluster: number.to_string(), ..subject() };
-    let times = (0..50).map(|it| due(&Observed { subject: of(it), ..seen(vec![stored(2)], 3) }).unwrap());
+    let times = (0..50).map(|it| due(&Observed { subject: of(it), ..observed(vec![stored(2)], 3) }).unwrap());
     let times: BTreeSet<_> = times.collect();
     assert!(times.len() > 40 && times.iter().all(|it| at(60) < *it && *it <= at(65)), "{times:?}");
 }
 
 #[test]
 fn s_5_one_snapshot_makes_up_for_a_missed_day() {
-    assert_eq!(plan(&seen(vec![stored(2)], 1450)).effects.len(), 1);
-    assert_eq!(due(&seen(vec![stored(2), pending(1450)], 2000)), None);
-    let after = plan(&seen(vec![stored(2), stored(1450)], 1451));
+    assert_eq!(plan(&observed(vec![stored(2)], 1450)).effects.len(), 1);
+    assert_eq!(due(&observed(vec![stored(2), pending(1450)], 2000)), None);
+    let after = plan(&observed(vec![stored(2), stored(1450)], 1451));
     assert!(after.effects.is_empty() && matches!(after.next, Next::In(time) if time.as_secs() > 49 * 60));
 }
 
 #[test]
 fn failures_are_retried_with_growing_pauses() {
-    let after = |failures| due(&seen((1..=failures).map(failed).collect(), 5)).unwrap();
+    let after = |failures| due(&observed((1..=failures).map(failed).collect(), 5)).unwrap();
     assert_eq!([1, 2, 3, 4].map(after), [2, 7, 33, 34].map(at));
 }
 
@@ -56,7 +56,7 @@ fn s_5_nothing_is_scheduled_unless_the_cluster_serves() {
         let mut cluster = cluster();
         change(&mut cluster);
         assert_eq!(
-            due(&Observed { subject: Subject::of(&cluster), ..seen(Vec::new(), 1) }),
+            due(&Observed { subject: Subject::of(&cluster), ..observed(Vec::new(), 1) }),
             None,
             "{cluster:?}"
         );
@@ -113,13 +113,13 @@ fn backup_ready_counts_the_snapshots_that_came_along_in_a_move() {
 fn a_snapshot_from_the_future_does_not_make_one_due_every_minute() {
     let mut misdated = stored(9000);
     misdated.metadata.creation_timestamp = stored(2).metadata.creation_timestamp;
-    assert!(due(&seen(vec![stored(65), misdated], 66)).unwrap() > at(120));
+    assert!(due(&observed(vec![stored(65), misdated], 66)).unwrap() > at(120));
 }
 
 #[test]
 fn changed_settings_are_tried_at_once_and_only_once() {
     let changed =
-        |all| Observed { subject: Subject { untried_since: Some(at(9)), ..subject() }, ..seen(all, 10) };
+        |all| Observed { subject: Subject { untried_since: Some(at(9)), ..subject() }, ..observed(all, 10) };
     let trial = Effect::create(request("team", "shop-20260601-0010", "shop", api::snapshot::SETTINGS));
     assert_eq!(plan(&changed(vec![stored(2)])).effects, [trial]);
     assert_eq!(plan(&changed(vec![stored(2), stored(9)])).effects, []);
@@ -131,7 +131,7 @@ fn h160_without_a_schedule_there_is_a_snapshot_each_day() {
         let mut subject = subject();
         let backup = subject.backup.as_mut().unwrap();
         (backup.schedule, backup.time_zone) = (None, zone.map(str::to_owned));
-        let after = |all| due(&Observed { subject: subject.clone(), ..seen(all, 3) }).unwrap();
+        let after = |all| due(&Observed { subject: subject.clone(), ..observed(all, 3) }).unwrap();
         assert_eq!(after(Vec::new()), at(3));
         assert!((at(midnight)..=at(midnight + 5)).contains(&after(vec![stored(2)])), "{zone:?}");
     }

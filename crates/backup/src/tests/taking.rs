@@ -28,14 +28,17 @@ fn in_stage(stage: Stage) -> Observed {
 }
 
 /// Carries out actions until there is none, and returns the Jobs that ran. All succeed, except `failing`.
-fn run(seen: &mut Observed, failing: Option<Stage>) -> Vec<Stage> {
+fn run(observed: &mut Observed, failing: Option<Stage>) -> Vec<Stage> {
     let mut ran = Vec::new();
-    while let Step::Act(action) = decide(seen) {
-        assert_eq!(plan(seen).conditions[0].status == ConditionStatus::Unknown, seen.snapshot.is_pending());
-        let snapshot = Arc::make_mut(&mut seen.snapshot);
+    while let Step::Act(action) = decide(observed) {
+        assert_eq!(
+            plan(observed).conditions[0].status == ConditionStatus::Unknown,
+            observed.snapshot.is_pending()
+        );
+        let snapshot = Arc::make_mut(&mut observed.snapshot);
         match action {
             Action::Begin(record) | Action::Advance(record) => {
-                (seen.record, seen.node_job) = (Some((*record, "uid".into())), None);
+                (observed.record, observed.node_job) = (Some((*record, "uid".into())), None);
             }
             Action::StartJob(stage) => {
                 assert!(!ran.contains(&stage));
@@ -50,30 +53,37 @@ fn run(seen: &mut Observed, failing: Option<Stage>) -> Vec<Stage> {
                     })
                 };
                 match stage {
-                    Stage::TakeOnNode => seen.node_job = Some(Reach::Yes(outcome)),
-                    _ => seen.jobs.push((stage, JobState { uid: "job".into(), created: seen.now, outcome })),
+                    Stage::TakeOnNode => observed.node_job = Some(Reach::Yes(outcome)),
+                    _ => observed
+                        .jobs
+                        .push((stage, JobState { uid: "job".into(), created: observed.now, outcome })),
                 }
             }
-            Action::Complete => snapshot.spec.stored = seen.record.clone().map(|(record, _)| record.draft),
+            Action::Complete => {
+                snapshot.spec.stored = observed.record.clone().map(|(record, _)| record.draft)
+            }
             Action::Fail(why) => drop(snapshot.annotations_mut().insert(FAILED.into(), why.to_string())),
-            Action::RemoveJob(stage) => seen.jobs.retain(|(of, _)| *of != stage),
-            Action::RemoveRecord => seen.record = None,
+            Action::RemoveJob(stage) => observed.jobs.retain(|(of, _)| *of != stage),
+            Action::RemoveRecord => observed.record = None,
             Action::Keep => panic!("nothing was restored"),
         }
     }
-    assert_eq!((seen.jobs.len(), &seen.record, plan(seen).next), (0, &None, Next::OnChange));
+    assert_eq!((observed.jobs.len(), &observed.record, plan(observed).next), (0, &None, Next::OnChange));
     ran
 }
 
-fn failure(seen: &Observed) -> &'static str {
-    if let Step::Act(Action::Fail(refusal)) = decide(seen) { refusal.0.name } else { "none" }
+fn failure(observed: &Observed) -> &'static str {
+    if let Step::Act(Action::Fail(refusal)) = decide(observed) { refusal.0.name } else { "none" }
 }
 
 #[test]
 fn s_1_a_snapshot_is_stored_after_its_manifest_and_leaves_nothing_behind() {
-    let mut seen = requested();
-    assert_eq!(run(&mut seen, None), [Stage::Take, Stage::StoreManifest]);
-    assert_eq!((&*seen.snapshot, plan(&seen).conditions[0].status), (&stored(1), ConditionStatus::True));
+    let mut observed = requested();
+    assert_eq!(run(&mut observed, None), [Stage::Take, Stage::StoreManifest]);
+    assert_eq!(
+        (&*observed.snapshot, plan(&observed).conditions[0].status),
+        (&stored(1), ConditionStatus::True)
+    );
 }
 
 #[test]
@@ -82,10 +92,10 @@ fn s_1_s_2_the_file_of_a_controller_is_read_back_here_and_any_failure_is_final()
     for (number, stage) in stages.into_iter().enumerate() {
         let mut found = source::etcd();
         found.source = Source::NodeEtcd { node: "n".into(), data_dir: "/d".into() };
-        let mut seen = Observed { database: Some(Ok(found)), ..requested() };
-        assert_eq!(run(&mut seen, Some(stage)), stages[..=number]);
-        let ready = &plan(&seen).conditions[0];
-        assert_eq!((&seen.snapshot.spec.stored, ready.status), (&None, ConditionStatus::False));
+        let mut observed = Observed { database: Some(Ok(found)), ..requested() };
+        assert_eq!(run(&mut observed, Some(stage)), stages[..=number]);
+        let ready = &plan(&observed).conditions[0];
+        assert_eq!((&observed.snapshot.spec.stored, ready.status), (&None, ConditionStatus::False));
         assert!(ready.message.contains("no room") && ready.message.contains(Cause::BucketFull.remedy()));
     }
 }
@@ -94,7 +104,7 @@ fn s_1_s_2_the_file_of_a_controller_is_read_back_here_and_any_failure_is_final()
 fn what_may_come_by_itself_is_waited_for_but_not_for_ever() {
     let of = |subject| Observed { subject: Some(subject), ..requested() };
     let on_node = |job| Observed { node_job: Some(job), ..in_stage(Stage::TakeOnNode) };
-    for (mut seen, minutes, reason) in [
+    for (mut observed, minutes, reason) in [
         (Observed { subject: None, ..requested() }, 1, "ClusterNotFound"),
         (of(Subject { backup: None, ..subject() }), 1, "NotConfigured"),
         (of(Subject { state: State::Hibernated, ..subject() }), 1, "DatabaseUnavailable"),
@@ -103,10 +113,10 @@ fn what_may_come_by_itself_is_waited_for_but_not_for_ever() {
         (on_node(Reach::No("no answer".into())), 10, "DatabaseUnavailable"),
         (on_node(Reach::Yes(running())), 70, "JobFailed"),
     ] {
-        seen.now = at(minutes);
-        assert!(plan(&seen).effects.is_empty() && plan(&seen).next != Next::OnChange, "{reason}");
-        seen.now = at(minutes + 1);
-        assert_eq!(failure(&seen), reason);
+        observed.now = at(minutes);
+        assert!(plan(&observed).effects.is_empty() && plan(&observed).next != Next::OnChange, "{reason}");
+        observed.now = at(minutes + 1);
+        assert_eq!(failure(&observed), reason);
     }
 }
 
@@ -115,8 +125,8 @@ fn a_final_snapshot_is_taken_during_a_hibernation_or_a_restore() {
     for state in [State::Hibernated, State::Restoring] {
         let mut last = pending(1);
         last.labels_mut().insert(TRIGGER.into(), FINAL.into());
-        let seen = Observed { subject: Some(Subject { state, ..subject() }), ..observed(vec![last]) };
-        assert_eq!(decide(&seen), Step::Queue(Database::Etcd));
+        let observed = Observed { subject: Some(Subject { state, ..subject() }), ..observed(vec![last]) };
+        assert_eq!(decide(&observed), Step::Queue(Database::Etcd));
     }
 }
 

@@ -220,7 +220,7 @@ impl Check<'_> {
 
     /// The entries of these lists of one parent differ in this key, or in themselves if the key is empty.
     fn unique(&mut self, lists: &[&str], key: &str) {
-        let mut seen = BTreeSet::new();
+        let mut observed = BTreeSet::new();
         self.each(lists, |entry| {
             let value = entry.at(key);
             // Partitions with the number 0 get the next free one.
@@ -228,7 +228,11 @@ impl Check<'_> {
                 return;
             }
             let parent = entry.path.rsplit_once('.').map_or("", |(parent, _)| parent).to_owned();
-            entry.must(seen.insert((parent, shown(value))), key, "is used twice; remove one of the entries");
+            entry.must(
+                observed.insert((parent, shown(value))),
+                key,
+                "is used twice; remove one of the entries",
+            );
         });
     }
 

@@ -121,7 +121,7 @@ fn a_pod_that_starts_needs_nothing_from_the_user() {
 }
 
 #[test]
-fn a_cluster_that_no_manager_has_seen_says_so() {
+fn a_cluster_that_no_manager_has_observed_says_so() {
     assert!(shown(&Gathered { hosted: Some(hosted(&[])), ..Gathered::default() }).contains("NotReconciled"));
 }
 

@@ -189,10 +189,10 @@ fn is_consequence(condition: &Value) -> bool {
 }
 
 fn is_behind(object: &Value) -> bool {
-    let seen = items(object, "/status/conditions")
+    let observed = items(object, "/status/conditions")
         .iter()
         .map(|it| it["observedGeneration"].as_i64())
         .max()
         .flatten();
-    seen < object["metadata"]["generation"].as_i64()
+    observed < object["metadata"]["generation"].as_i64()
 }

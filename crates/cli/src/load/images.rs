@@ -153,13 +153,14 @@ impl<'a> Images<'a> {
     }
 
     fn builds(&mut self, top: &Value) -> Result<Vec<Build>> {
-        let (mut builds, mut seen, mut queue) = (Vec::new(), HashSet::new(), VecDeque::from([top.clone()]));
+        let (mut builds, mut observed, mut queue) =
+            (Vec::new(), HashSet::new(), VecDeque::from([top.clone()]));
         while let Some(entry) = queue.pop_front() {
             let document = self.examine(&path_of(&entry))??;
             // An index also lists the platforms that were not pulled before the image was saved.
             let saved =
                 items(&document, "/manifests").iter().filter(|it| self.contents.file(&path_of(it)).is_ok());
-            queue.extend(saved.filter(|it| seen.insert(path_of(it))).cloned());
+            queue.extend(saved.filter(|it| observed.insert(path_of(it))).cloned());
             let type_ = text(&document, "/config/mediaType");
             if type_.ends_with(".image.config.v1+json") || type_.ends_with(".container.image.v1+json") {
                 let config = self.examine(&path_of(&document["config"]))?;

@@ -20,12 +20,12 @@ use crate::output;
 /// Returns the client of each Cluster's hosting cluster.
 pub async fn read(
     management: &Client,
-    seen: &mut Inventory,
+    observed: &mut Inventory,
     allow_proxy: bool,
 ) -> Result<BTreeMap<Key, Client>> {
     let (mut guests, mut clients) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
-    for cluster in seen.all("Cluster") {
-        if let Some((secret, key)) = hosting_secret(seen, &cluster) {
+    for cluster in observed.all("Cluster") {
+        if let Some((secret, key)) = hosting_secret(observed, &cluster) {
             guests.entry((secret, key.to_owned())).or_default().push(Key::of(&cluster));
         }
     }
@@ -35,7 +35,7 @@ pub async fn read(
         for cluster in clusters {
             let outcome = match access.clone() {
                 Ok(client) => {
-                    objects(&client, seen, &cluster).await.map(|()| client).map_err(|it| problem(&it))
+                    objects(&client, observed, &cluster).await.map(|()| client).map_err(|it| problem(&it))
                 }
                 failed => failed,
             };
@@ -46,7 +46,7 @@ pub async fn read(
                     if matches!(problem, HostingProblem::Unreachable(_)) {
                         access = Err(problem.clone());
                     }
-                    seen.hosting_problems.insert(cluster, problem);
+                    observed.hosting_problems.insert(cluster, problem);
                 }
             }
         }
@@ -64,14 +64,14 @@ async fn connect(secret: &Value, key: &str, allow_proxy: bool) -> Result<Client,
     }
 }
 
-async fn objects(client: &Client, seen: &mut Inventory, cluster: &Key) -> Result<()> {
-    let keys = needed_in_hosting_cluster(&seen.get(cluster));
+async fn objects(client: &Client, observed: &mut Inventory, cluster: &Key) -> Result<()> {
+    let keys = needed_in_hosting_cluster(&observed.get(cluster));
     let found: Vec<_> =
         stream::iter(&keys).map(|key| get(client, key)).buffered(CONCURRENT).try_collect().await?;
     for key in &keys {
-        seen.remove(key);
+        observed.remove(key);
     }
-    found.into_iter().flatten().try_for_each(|it| add(seen, it))
+    found.into_iter().flatten().try_for_each(|it| add(observed, it))
 }
 
 fn problem(error: &anyhow::Error) -> HostingProblem {

@@ -44,12 +44,12 @@ pub async fn run(management: &management::Options, options: &Options) -> ExitCod
 
 async fn check(management: &management::Options, options: &Options) -> Result<ExitCode> {
     let client = Management::connect(management)?.client;
-    let mut seen = read::inventory(&client, options.to.is_some()).await?;
-    seen.grants_are_off = options.cross_namespace_grants == "off";
-    let hosting = hosting::read(&client, &mut seen, options.allow_hosting_proxy).await?;
+    let mut observed = read::inventory(&client, options.to.is_some()).await?;
+    observed.grants_are_off = options.cross_namespace_grants == "off";
+    let hosting = hosting::read(&client, &mut observed, options.allow_hosting_proxy).await?;
     let report = match options.to {
-        Some(_) => takeover::back::report(&seen, options.apply),
-        None => takeover::preflight::report(&seen),
+        Some(_) => takeover::back::report(&observed, options.apply),
+        None => takeover::preflight::report(&observed),
     };
     let text = if options.output == "json" {
         serde_json::to_string_pretty(&report)? + "\n"

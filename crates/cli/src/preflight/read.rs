@@ -25,15 +25,15 @@ const PAGE: u32 = 200;
 pub const CONCURRENT: usize = 16;
 
 pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> {
-    let mut seen = Inventory::default();
-    seen.kubernetes =
+    let mut observed = Inventory::default();
+    observed.kubernetes =
         client.apiserver_version().await.context("cannot reach the management cluster")?.git_version;
     for group in client.list_api_groups().await.context("cannot list the API groups")?.groups {
-        seen.groups.insert(group.name, group.versions.into_iter().map(|it| it.version).collect());
+        observed.groups.insert(group.name, group.versions.into_iter().map(|it| it.version).collect());
     }
     let mut is_installed = false;
     for ours in KINDS.iter().filter(|it| it.kind != "Snapshot") {
-        is_installed |= read_ours(client, ours, &mut seen, is_way_back).await?;
+        is_installed |= read_ours(client, ours, &mut observed, is_way_back).await?;
     }
     ensure!(is_installed, "this cluster has no k0smotron CRDs; see --context");
     let capi = |name| ApiResource::from_gvk(&GroupVersionKind::gvk("cluster.x-k8s.io", "v1beta2", name));
@@ -45,7 +45,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
         (kind::<Secret>(), cluster_api::names::LABEL_CLUSTER_NAME),
     ];
     if is_way_back {
-        template_versions(client, &mut seen).await?;
+        template_versions(client, &mut observed).await?;
         lists.push((capi("Machine"), cluster_api::names::LABEL_CONTROL_PLANE));
         lists.extend([(kind::<Secret>(), takeover::back::KEY_IN_USE), (kind::<Lease>(), "")]);
     } else {
@@ -54,29 +54,35 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
     }
     for (kind, labels) in lists {
         // Leases come last, and must not seem to have expired while other objects were read.
-        seen.now = reconcile::clock::now();
-        list(client, &kind, labels, |it| add(&mut seen, it)).await?;
+        observed.now = reconcile::clock::now();
+        list(client, &kind, labels, |it| add(&mut observed, it)).await?;
     }
-    let mut named =
-        stream::iter(needed(&seen)).map(|key| async move { get(client, &key).await }).buffered(CONCURRENT);
+    let mut named = stream::iter(needed(&observed))
+        .map(|key| async move { get(client, &key).await })
+        .buffered(CONCURRENT);
     while let Some(found) = named.try_next().await? {
-        found.map(|it| add(&mut seen, it)).transpose()?;
+        found.map(|it| add(&mut observed, it)).transpose()?;
     }
-    Ok(seen)
+    Ok(observed)
 }
 
 /// Returns whether the kind is installed. Go 1.10 serves only v1beta1.
-async fn read_ours(client: &Client, ours: &Kind, seen: &mut Inventory, is_way_back: bool) -> Result<bool> {
+async fn read_ours(
+    client: &Client,
+    ours: &Kind,
+    observed: &mut Inventory,
+    is_way_back: bool,
+) -> Result<bool> {
     let former = ApiResource::from_gvk_with_plural(
         &GroupVersionKind::gvk(ours.group, "v1beta1", ours.kind),
         ours.plural,
     );
-    if !list(client, &our_kind(ours), "", |it| add(seen, it)).await? {
-        return list(client, &former, "", |it| add(seen, to_v1beta2(it)?)).await;
+    if !list(client, &our_kind(ours), "", |it| add(observed, it)).await? {
+        return list(client, &former, "", |it| add(observed, to_v1beta2(it)?)).await;
     }
-    if !is_way_back && WITHOUT_CONVERSION.contains(&ours.kind) && seen.all(ours.kind).next().is_some() {
+    if !is_way_back && WITHOUT_CONVERSION.contains(&ours.kind) && observed.all(ours.kind).next().is_some() {
         let keep = |it| {
-            seen.former_specs.insert(Key::of(&it), to_v1beta2(it)?["spec"].take());
+            observed.former_specs.insert(Key::of(&it), to_v1beta2(it)?["spec"].take());
             Ok(())
         };
         list(client, &former, "", keep).await?;
@@ -85,36 +91,38 @@ async fn read_ours(client: &Client, ours: &Kind, seen: &mut Inventory, is_way_ba
 }
 
 /// Providers share a group but not its versions, so the group's preferred version may lack a kind.
-async fn template_versions(client: &Client, seen: &mut Inventory) -> Result<()> {
+async fn template_versions(client: &Client, observed: &mut Inventory) -> Result<()> {
     let places = [
         "/spec/machineTemplate/spec/infrastructureRef/apiGroup",
         "/spec/machineTemplate/infrastructureRef/apiGroup",
     ];
-    let used: Vec<_> =
-        seen.all("K0sControlPlane").flat_map(|it| places.map(|place| text(&it, place).to_owned())).collect();
-    for (group, versions) in seen.groups.iter().filter(|it| used.contains(it.0)) {
+    let used: Vec<_> = observed
+        .all("K0sControlPlane")
+        .flat_map(|it| places.map(|place| text(&it, place).to_owned()))
+        .collect();
+    for (group, versions) in observed.groups.iter().filter(|it| used.contains(it.0)) {
         for version in versions {
             for resource in client.list_api_group_resources(&format!("{group}/{version}")).await?.resources {
-                seen.template_versions.entry(resource.kind).or_insert_with(|| version.clone());
+                observed.template_versions.entry(resource.kind).or_insert_with(|| version.clone());
             }
         }
     }
     Ok(())
 }
 
-pub fn add(seen: &mut Inventory, object: Value) -> Result<()> {
+pub fn add(observed: &mut Inventory, object: Value) -> Result<()> {
     match text(&object, "/kind") {
         "Secret" => {
             let secret = Secret { data: Deserialize::deserialize(&object["data"])?, ..Secret::default() };
             let data: Vec<_> = secret.data.iter().flatten().map(|(key, it)| (&**key, &*it.0)).collect();
-            seen.add_data(&object, &data, workload::SecretFact::from(&secret).validity.map(|it| it.1));
+            observed.add_data(&object, &data, workload::SecretFact::from(&secret).validity.map(|it| it.1));
         }
         "ConfigMap" => {
             let data = object["data"].as_object().into_iter().flatten();
             let data: Vec<_> = data.map(|(key, it)| (&**key, text(it, "").as_bytes())).collect();
-            seen.add_data(&object, &data, None);
+            observed.add_data(&object, &data, None);
         }
-        _ => seen.add(object),
+        _ => observed.add(object),
     }
     Ok(())
 }

@@ -31,7 +31,7 @@ pub enum Next {
 enum Stage {
     /// Cluster API has not copied the variable yet.
     #[default]
-    Unseen,
+    Unobserved,
     Requested,
     Checking,
     Running,
@@ -52,7 +52,9 @@ impl Course {
     pub fn next(&mut self, control_plane: &Value, snapshot: &str) -> Next {
         if text(control_plane, "/spec/restore/snapshot") != snapshot {
             return match self.stage {
-                Stage::Unseen => Next::Wait("Waiting for spec.restore to reach the control plane.".into()),
+                Stage::Unobserved => {
+                    Next::Wait("Waiting for spec.restore to reach the control plane.".into())
+                }
                 _ => Next::Withdrawn,
             };
         }

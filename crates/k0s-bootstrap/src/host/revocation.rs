@@ -176,10 +176,10 @@ mod tests {
 
     #[test]
     fn a_token_is_remembered_if_its_secret_goes_before_its_config() {
-        let (tokens, config, mut seen) = (IssuedTokens::default(), Key::new("ns", "w1"), observed(true));
-        tokens.remember(&config, &seen);
-        seen.data = None;
-        tokens.remember(&config, &seen);
+        let (tokens, config, mut observed) = (IssuedTokens::default(), Key::new("ns", "w1"), observed(true));
+        tokens.remember(&config, &observed);
+        observed.data = None;
+        tokens.remember(&config, &observed);
         assert_eq!(tokens.lock()[&config].id, "abcdef");
     }
 

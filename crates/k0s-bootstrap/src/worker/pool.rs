@@ -43,7 +43,8 @@ pub fn compare(facts: &HostFacts<K0sWorkerConfigSpec>) -> Data {
     let data = facts.data.as_ref().filter(|data| data.token.is_some());
     let deleting = facts.owner.as_ref().is_some_and(|owner| owner.deleting);
     let (Some(data), Some(inputs), false) = (data, inputs(facts), deleting) else { return Data::Kept };
-    let edited = facts.status.observed_generation.is_some_and(|seen| Some(seen) < facts.config.generation);
+    let edited =
+        facts.status.observed_generation.is_some_and(|observed| Some(observed) < facts.config.generation);
     match &data.inputs {
         Some(recorded) if *recorded == inputs => Data::Kept,
         Some(_) => Data::Outdated,

@@ -176,15 +176,15 @@ impl World {
         type_: &str,
         reason: &str,
     ) -> Result<String> {
-        let mut seen = Value::Null;
+        let mut observed = Value::Null;
         let found = until(async || {
             let config = self.get(namespace, kind, name).await?.context("no config")?;
-            seen = config.data["status"]["conditions"].clone();
-            let all = seen.as_array().into_iter().flatten();
+            observed = config.data["status"]["conditions"].clone();
+            let all = observed.as_array().into_iter().flatten();
             let found = all.into_iter().find(|one| one["type"] == type_ && one["reason"] == reason);
             Ok(found.map(|one| one["message"].as_str().unwrap_or_default().to_owned()))
         });
-        found.await.with_context(|| format!("waiting for {type_}={reason}; seen {seen}"))
+        found.await.with_context(|| format!("waiting for {type_}={reason}; seen {observed}"))
     }
 
     /// The join tokens in the workload cluster, sorted by id.

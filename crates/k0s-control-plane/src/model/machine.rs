@@ -97,9 +97,9 @@ impl OwnMachine {
 
     /// It has had a host, but in this management cluster Cluster API has never seen its infrastructure machine.
     fn awaits_restore(&self) -> bool {
-        let seen =
+        let observed =
             self.object.status.as_ref().and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
-        self.object.spec.provider_id.is_some() && seen != Some(true) && !self.object.is_deleting()
+        self.object.spec.provider_id.is_some() && observed != Some(true) && !self.object.is_deleting()
     }
 
     /// A MachineHealthCheck that has its own template for remediation leaves `OwnerRemediated` unset.

@@ -42,7 +42,7 @@ pub use super::plan::action::Action;
 struct Actor<'a> {
     hosted: &'a Hosted,
     reconcile: &'a Reconcile<HostedCluster>,
-    seen: &'a Observed,
+    observed: &'a Observed,
     wanted: &'a Wanted<'a>,
     situation: &'a Situation<'a>,
 }
@@ -51,19 +51,19 @@ struct Actor<'a> {
 pub(super) async fn act(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
-    seen: &Observed,
+    observed: &Observed,
     action: &Action,
 ) -> anyhow::Result<bool> {
     // A deletion does this too, and needs no valid spec.
     if *action == Action::KeepCas {
-        return kept_cas::keep(hosted, reconcile, seen).await;
+        return kept_cas::keep(hosted, reconcile, observed).await;
     }
-    let situation = Situation::of(seen)
+    let situation = Situation::of(observed)
         .map_err(|errors| anyhow!("the spec is invalid: {}", ValidationError::join(&errors)))?;
     let wanted = &situation.wanted;
-    let actor = Actor { hosted, reconcile, seen, wanted, situation: &situation };
+    let actor = Actor { hosted, reconcile, observed, wanted, situation: &situation };
     match action {
-        Action::KeepCas => kept_cas::keep(hosted, reconcile, seen).await,
+        Action::KeepCas => kept_cas::keep(hosted, reconcile, observed).await,
         Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
         Action::WriteConfig(name) => actor.write_config(name).await,
         Action::WriteWorkerProxy => actor.write_worker_proxy().await,
@@ -85,13 +85,13 @@ pub(super) async fn act(
         Action::Compact(pod) => {
             let dropped = async { actor.connect(pod).await?.compact().await }.await;
             hosted.remember(&reconcile.key, |memory| {
-                memory.space.compacted = Some((seen.now, matches!(dropped, Ok(true))));
+                memory.space.compacted = Some((observed.now, matches!(dropped, Ok(true))));
                 memory.turns.pods.clear();
             });
             dropped
         }
         Action::ForcePod(name, uid) => {
-            reconcile.force_delete(&ObjectId::of::<Pod>(&seen.origin.namespace, name), uid).await
+            reconcile.force_delete(&ObjectId::of::<Pod>(&observed.origin.namespace, name), uid).await
         }
         Action::Disarm(pod) => actor.connect(pod).await?.disarm().await,
         Action::RecordSpec => {
@@ -112,7 +112,7 @@ pub(super) async fn act(
         Action::SeparateCopy => actor.separate_copy().await,
         Action::ReplaceCas => actor.replace_cas().await,
         Action::ChangeKeyring(change) => {
-            encryption::write(reconcile, actor.key_place(), seen.keyring(), *change).await
+            encryption::write(reconcile, actor.key_place(), observed.keyring(), *change).await
         }
         Action::RewriteSecrets(pass) => actor.rewrite_secrets(pass).await,
         Action::PrepareConversion(set) => actor.prepare_conversion(set).await,
@@ -131,7 +131,7 @@ impl Actor<'_> {
         cas: &[CertificateType],
         certificates: &[EtcdCertificate],
     ) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, seen, wanted, .. } = *self;
+        let Self { hosted, reconcile, observed, wanted, .. } = *self;
         let now = reconcile.now;
         let generated = self.reuse_cas(cas).await?;
         let purposes: Vec<_> = generated.iter().copied().map(purpose).collect();
@@ -162,9 +162,9 @@ impl Actor<'_> {
             let pair = pair.context("a certificate could not be issued")??;
             let issued_for = certificate.issued_for(wanted, &ca_digest);
             let mut secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
-            let former = former_end(seen, wanted, certificate);
+            let former = former_end(observed, wanted, certificate);
             secret.annotations_mut().extend(former.map(|end| (FORMER_END.to_owned(), end)));
-            let of_go = seen.secret(&secret.name_any()).filter(|it| !it.labels.contains_key(CLUSTER_UID));
+            let of_go = observed.secret(&secret.name_any()).filter(|it| !it.labels.contains_key(CLUSTER_UID));
             changed |= match of_go {
                 Some(of_go) => self.renew(&of_go.uid, &secret).await?,
                 None => self.write_secret(secret).await?,
@@ -205,7 +205,7 @@ impl Actor<'_> {
             read_credentials(hosted.management.context.client(), &wanted.origin.namespace, wanted.spec)
                 .await?
                 .map_err(|why| anyhow!(why))?;
-        if Source::of(credentials.as_ref()) != self.seen.source {
+        if Source::of(credentials.as_ref()) != self.observed.source {
             bail!("the credentials for the database have changed meanwhile");
         }
         let mut secret = config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?;
@@ -241,16 +241,16 @@ impl Actor<'_> {
 
     /// A connection to the member of etcd in this pod.
     async fn connect(&self, pod: &str) -> anyhow::Result<Connection> {
-        let identity = self.hosted.etcd_identity(self.seen, self.wanted).await?;
+        let identity = self.hosted.etcd_identity(self.observed, self.wanted).await?;
         let identity = identity.context("the client certificate for etcd does not exist")?;
-        let target = reachable(self.seen).into_iter().find(|target| target.name == pod);
+        let target = reachable(self.observed).into_iter().find(|target| target.name == pod);
         Connection::to(target.with_context(|| format!("pod {pod} has no address"))?, &identity).await
     }
 
     /// A connection to the leader if that has an address, because other members would only forward requests to it.
     async fn leader(&self) -> anyhow::Result<Connection> {
         let leader = self.members()?.iter().find(|member| member.leader).map(|leader| &leader.name);
-        let target = reachable(self.seen).into_iter().min_by_key(|target| Some(&target.name) != leader);
+        let target = reachable(self.observed).into_iter().min_by_key(|target| Some(&target.name) != leader);
         self.connect(&target.context("no pod of etcd has an address")?.name).await
     }
 
@@ -262,7 +262,7 @@ impl Actor<'_> {
     }
 
     async fn move_leader(&self, from: &str) -> anyhow::Result<()> {
-        let (pods, members) = (&self.seen.etcd_pods, self.members()?);
+        let (pods, members) = (&self.observed.etcd_pods, self.members()?);
         let ready = |name: &str| pods.iter().any(|pod| pod.name == name && pod.fact.ready_since.is_some());
         let to = members.iter().find(|member| !member.learner && member.name != from && ready(&member.name));
         let to = to.context("no other member of etcd is healthy enough to lead")?;
@@ -270,13 +270,13 @@ impl Actor<'_> {
     }
 
     fn members(&self) -> anyhow::Result<&[Member]> {
-        let list = self.seen.members.as_ref().and_then(|members| members.yes());
+        let list = self.observed.members.as_ref().and_then(|members| members.yes());
         Ok(&list.context("etcd was not asked")?.members)
     }
 
     /// Applies a Secret. If none of this name was observed, one that exists all the same is not replaced (H-7).
     async fn write_secret(&self, mut secret: DynamicObject) -> anyhow::Result<bool> {
-        if self.seen.secret(&secret.name_any()).is_none() {
+        if self.observed.secret(&secret.name_any()).is_none() {
             reconcile::if_absent(&mut secret);
         }
         self.reconcile.apply(&secret).await

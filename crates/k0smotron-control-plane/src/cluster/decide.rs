@@ -53,7 +53,7 @@ use health::Halt;
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
-use super::model::facts::{PodFact, Seen, SetFact, pod_problem};
+use super::model::facts::{Object, PodFact, SetFact, pod_problem};
 use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
 use super::rules::address::exposure::{Exposure, chosen_agent_port};
@@ -156,18 +156,18 @@ pub enum Deletion {
 }
 
 /// The next step of a deletion, which needs neither a valid spec nor the workload cluster.
-pub(crate) fn deletion(seen: &Observed) -> Deletion {
-    if !seen.has_finalizer {
+pub(crate) fn deletion(observed: &Observed) -> Deletion {
+    if !observed.has_finalizer {
         Deletion::Done
-    } else if seen.orphans() {
+    } else if observed.orphans() {
         Deletion::Orphan
-    } else if let Some(set) = &seen.control_plane {
-        let keep = retention::keep(seen, set, seen.spec.auto_delete_claims());
+    } else if let Some(set) = &observed.control_plane {
+        let keep = retention::keep(observed, set, observed.spec.auto_delete_claims());
         keep.map_or(Deletion::ControlPlane, Deletion::Keep)
-    } else if let Some(set) = &seen.etcd {
-        let keep = retention::keep(seen, set, seen.spec.auto_delete_etcd_claims());
-        let deadline = seen.deleted.map(|at| at + ETCD_WAITS);
-        let wait = deadline.filter(|at| seen.now < *at && !seen.pods.is_empty());
+    } else if let Some(set) = &observed.etcd {
+        let keep = retention::keep(observed, set, observed.spec.auto_delete_etcd_claims());
+        let deadline = observed.deleted.map(|at| at + ETCD_WAITS);
+        let wait = deadline.filter(|at| observed.now < *at && !observed.pods.is_empty());
         keep.map(Deletion::Keep).or(wait.map(Deletion::AwaitPods)).unwrap_or(Deletion::Etcd)
     } else {
         Deletion::RemoveFinalizer
@@ -180,22 +180,22 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         return step;
     }
     if situation.rebound_record().is_some()
-        || !owners::patches::<()>(situation.seen, &situation.wanted).is_empty()
+        || !owners::patches::<()>(situation.observed, &situation.wanted).is_empty()
     {
         return Step::TakeBack;
     }
-    if unbound::next(situation.seen, &situation.wanted).is_some() {
+    if unbound::next(situation.observed, &situation.wanted).is_some() {
         return Step::CorrectVolumes;
     }
     if situation.service.is_none() {
         return Step::Open;
     }
-    let seen = situation.seen;
-    if let Some(set) = replacement::in_progress(seen) {
+    let observed = situation.observed;
+    if let Some(set) = replacement::in_progress(observed) {
         let message = format!("StatefulSet {} is created again as soon as it is gone", set.name);
         return Step::Wait("ReplacingStatefulSet", message, None);
     }
-    if mode::is_down(seen) {
+    if mode::is_down(observed) {
         let hibernated = || (control_plane_functional::HIBERNATED, "the cluster is hibernated".to_owned());
         let (reason, message) = situation.recovery.progress.clone().unwrap_or_else(hibernated);
         return Step::Wait(reason.name, message, None);
@@ -203,7 +203,7 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     // Their new sizes and templates come before any step that would judge the pods.
     let etcd_is_stopped =
         situation.membership.as_ref().is_some_and(|etcd| etcd.replicas == Some(0) && !etcd.claims.is_empty());
-    if etcd_is_stopped || (hibernation::is_stopped(seen) && situation.replicas > 0) {
+    if etcd_is_stopped || (hibernation::is_stopped(observed) && situation.replicas > 0) {
         return Step::Wait("Waking", "the cluster wakes up".to_owned(), None);
     }
     let is_permitted = |step: &Step| step.disruption(situation).is_none_or(|it| situation.permit(it).is_ok());
@@ -211,20 +211,20 @@ pub fn decide(situation: &Situation<'_>) -> Step {
 }
 
 /// The pod that would follow the one that restarts next, unless that is a repair.
-pub(super) fn successor(seen: &Observed) -> Option<Missing<'_>> {
-    let situation = Situation::of(seen).ok()?;
+pub(super) fn successor(observed: &Observed) -> Option<Missing<'_>> {
+    let situation = Situation::of(observed).ok()?;
     let step = decide(&situation);
     let (Step::RestartControlPlane(pod) | Step::RestartEtcd(pod)) = &step else { return None };
     let Disruption::Restart(set, Urgency::Routine | Urgency::Urgent) = step.disruption(&situation)? else {
         return None;
     };
-    Some(Missing { set: set.of(seen)?, name: pod.name.clone() })
+    Some(Missing { set: set.of(observed)?, name: pod.name.clone() })
 }
 
 /// Rules 6 to 12.
 fn proposals(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
-    let Situation { seen, member_step, .. } = situation;
-    let stranded = dead::to_force(seen, situation.record());
+    let Situation { observed, member_step, .. } = situation;
+    let stranded = dead::to_force(observed, situation.record());
     let restarts = [
         stranded.map(|pod| Step::ForcePod(PodRestart::of(pod, "its node is down"))),
         restart_etcd(situation).filter(|_| situation.etcd_restart.1 >= Urgency::Repair),
@@ -234,7 +234,8 @@ fn proposals(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
         restart_control_plane(situation),
         changed_config(situation).map(Step::PushConfig),
     ];
-    let defragment = defragment::step(seen, situation.membership.as_ref(), member_step).map(Step::Defragment);
+    let defragment =
+        defragment::step(observed, situation.membership.as_ref(), member_step).map(Step::Defragment);
     restarts.into_iter().flatten().chain(replace(situation)).chain(defragment)
 }
 
@@ -272,22 +273,22 @@ impl Step {
 }
 
 impl PodRestart {
-    fn of(pod: &Seen<PodFact>, why: &'static str) -> Self {
+    fn of(pod: &Object<PodFact>, why: &'static str) -> Self {
         Self { name: pod.name.clone(), uid: pod.uid.clone(), why }
     }
 }
 
 /// Rules 3 and 4.
 fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
-    let seen = situation.seen;
-    if let Some(left) = seen.former.first() {
+    let observed = situation.observed;
+    if let Some(left) = observed.former.first() {
         let message = format!(
             "{left} still exists, and belongs to a deleted cluster of this name; if garbage collection does \
              not delete it soon, check its finalizers"
         );
         return Some(Step::Refuse(reconciled::WAITING_FOR_FORMER_CLUSTER, message));
     }
-    if let Some(foreign) = seen.foreign.first() {
+    if let Some(foreign) = observed.foreign.first() {
         let owner = match &foreign.owner {
             Some(owner) => format!("belongs to {owner}"),
             None => "was created by somebody else".to_owned(),
@@ -296,36 +297,36 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
             format!("{} exists already and {owner}; give this cluster another name", foreign.object);
         return Some(Step::Refuse(reconciled::APPLY_FAILED, message));
     }
-    if seen.recovery.is_paused {
+    if observed.recovery.is_paused {
         return Some(Step::Refuse(cluster_api::reason::PAUSED, "its Cluster is paused".to_owned()));
     }
     if let Some(step) = &situation.recovery.step {
         return Some(Step::Recover(step.clone()));
     }
-    if (situation.loss.is_some() || situation.keeps_pod) && loss::is_accepted(&seen.origin) {
+    if (situation.loss.is_some() || situation.keeps_pod) && loss::is_accepted(&observed.origin) {
         return Some(Step::StartEmpty);
     }
     if situation.loss.is_some_and(Loss::stops_pods) {
         return Some(Step::StayDown);
     }
-    if let Some(message) = owners::awaited(seen, &situation.wanted, situation.record()) {
+    if let Some(message) = owners::awaited(observed, &situation.wanted, situation.record()) {
         return Some(Step::Refuse(reconciled::WAITING_FOR_RESTORE, message));
     }
-    let former = former_claims(seen, &situation.wanted);
+    let former = former_claims(observed, &situation.wanted);
     if !former.is_empty() {
         let message = format!(
             "PVCs of a deleted cluster of this name exist, and may hold the only copy of its data: {}; give \
              this cluster another name, or delete the PVCs if nobody needs that data. To reuse them \
              instead, set the annotation k0smotron.io/reuse-volumes: \"true\" on k0smotron.io Cluster {}",
             former.join(", "),
-            seen.origin.name
+            observed.origin.name
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
-    if let Some(message) = marks::misfit(seen, &situation.wanted) {
+    if let Some(message) = marks::misfit(observed, &situation.wanted) {
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
-    let replicas = other_size_of_nats(seen, &situation.wanted)?;
+    let replicas = other_size_of_nats(observed, &situation.wanted)?;
     let message = format!(
         "the existing PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster \
          again with that number of replicas"
@@ -358,24 +359,26 @@ fn restart_etcd(situation: &Situation<'_>) -> Option<Step> {
 /// Rule 9.
 fn restart_control_plane(situation: &Situation<'_>) -> Option<Step> {
     let Restart::Pod { name, uid, why, repair } = situation.restart.0.clone() else { return None };
-    let surges = !repair && surge::is_possible(situation.seen) && situation.replicas == 1;
+    let surges = !repair && surge::is_possible(situation.observed) && situation.replicas == 1;
     Some(if surges { Step::Surge } else { Step::RestartControlPlane(PodRestart { name, uid, why }) })
 }
 
 /// Rule 10: what must be applied, if the workload cluster answers and has another configuration.
 fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
-    let seen = situation.seen;
-    let workload = seen.workload.as_ref()?.yes()?;
+    let observed = situation.observed;
+    let workload = observed.workload.as_ref()?.yes()?;
     if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
         return None;
     }
-    let (_, digest) = dynamic_config::in_force(seen, &situation.wanted);
-    let agent_port = chosen_agent_port(seen, &situation.wanted);
+    let (_, digest) = dynamic_config::in_force(observed, &situation.wanted);
+    let agent_port = chosen_agent_port(observed, &situation.wanted);
     let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()), agent_port };
-    if seen.push_waits(&wanted.digest) || (situation.wanted.node_ports_are_chosen() && agent_port.is_none()) {
+    if observed.push_waits(&wanted.digest)
+        || (situation.wanted.node_ports_are_chosen() && agent_port.is_none())
+    {
         return None;
     }
-    let known = seen.known_config();
+    let known = observed.known_config();
     // The last valid spec may be older than the configuration in the workload cluster. k0s would uninstall the Helm
     // charts that it does not contain.
     let may_be_newer = |known: &DynamicConfigStatus| {
@@ -383,53 +386,57 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
             known.digest != wanted.digest && known.digest == dynamic_part(&situation.wanted).1;
         known.workload_uid == wanted.workload_uid && !is_taken_back
     };
-    if !seen.followed.is_current() && known.as_ref().is_some_and(may_be_newer) {
+    if !observed.followed.is_current() && known.as_ref().is_some_and(may_be_newer) {
         return None;
     }
     // Only a successful attempt ends the report of a failed one, even if another manager has applied the same meanwhile.
-    (known.as_ref() != Some(&wanted) || seen.push_failure(&wanted.digest).is_some()).then_some(wanted)
+    (known.as_ref() != Some(&wanted) || observed.push_failure(&wanted.digest).is_some()).then_some(wanted)
 }
 
 /// Rule 11. The StatefulSet is not applied during these steps, so it must be as wanted otherwise.
 fn replace(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
-    let seen = situation.seen;
-    let as_wanted = move |set: &&Seen<SetFact>| {
+    let observed = situation.observed;
+    let as_wanted = move |set: &&Object<SetFact>| {
         if set.name != situation.wanted.names.etcd() {
             return situation.control_plane_applied()
                 && set.fact.replicas == situation.wanted.spec.effective_replicas();
         }
         // For a moment no pod would be created, so none may be missing.
-        count(seen.etcd_pods.iter().filter(|pod| !pod.deleting).count()) >= set.fact.replicas
+        count(observed.etcd_pods.iter().filter(|pod| !pod.deleting).count()) >= set.fact.replicas
             && situation.etcd_template.as_ref().is_some_and(|template| !template.is_new)
     };
     let grown = situation.growths.iter().filter(|growth| growth.stage() == Stage::ReplacingStatefulSet);
     grown
         .map(Growth::set)
         .filter(as_wanted)
-        .map(|set| Step::Replace(set.name.clone(), replacement::next(seen, set)))
+        .map(|set| Step::Replace(set.name.clone(), replacement::next(observed, set)))
 }
 
 /// Rules 13 and 14.
 fn wait(situation: &Situation<'_>) -> Step {
-    let seen = situation.seen;
+    let observed = situation.observed;
     let wait = |reason, message: &str| Step::Wait(reason, message.to_owned(), None);
     if let Some(problem) = &situation.certificates.problem {
         // A Secret that the user restores may lack the label by which Secrets are watched.
-        let again = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
+        let again = observed.now.checked_add(SignedDuration::from_mins(1)).ok();
         return Step::Wait(problem.reason.name, problem.message.clone(), again);
     }
-    if let Some(message) = seen.source.missing() {
+    if let Some(message) = observed.source.missing() {
         return wait(reconciled::DATA_SOURCE_MISSING.name, message);
     }
     match &situation.member_step {
         MemberStep::QuorumLost(message) => {
-            return Step::Wait(etcd_healthy::QUORUM_LOST.name, message.clone(), next_question(seen));
+            return Step::Wait(etcd_healthy::QUORUM_LOST.name, message.clone(), next_question(observed));
         }
         MemberStep::Unknown(message) => {
-            return Step::Wait(etcd_healthy::MEMBERSHIP_UNKNOWN.name, message.clone(), next_question(seen));
+            return Step::Wait(
+                etcd_healthy::MEMBERSHIP_UNKNOWN.name,
+                message.clone(),
+                next_question(observed),
+            );
         }
         MemberStep::Ask(message) => {
-            return Step::Wait(etcd_healthy::SCALING.name, message.clone(), etcd_retry(seen));
+            return Step::Wait(etcd_healthy::SCALING.name, message.clone(), etcd_retry(observed));
         }
         MemberStep::Wait(message) if situation.etcd_template.is_some() => {
             return wait(etcd_healthy::SCALING.name, message);
@@ -462,7 +469,7 @@ fn wait(situation: &Situation<'_>) -> Step {
         return wait(control_plane_up_to_date::UPGRADE_BLOCKED.name, message);
     }
     if situation.keeps_pod {
-        return wait(control_plane_up_to_date::PENDING_CHANGE.name, &data_volume::pending(seen));
+        return wait(control_plane_up_to_date::PENDING_CHANGE.name, &data_volume::pending(observed));
     }
     if let Some(message) = situation.image_check.as_ref().and_then(ImageCheck::hold) {
         return wait("CheckingImage", &message);
@@ -477,12 +484,12 @@ fn wait(situation: &Situation<'_>) -> Step {
         return wait(reason.name, message);
     }
     let replicas = situation.wanted.spec.effective_replicas();
-    if seen.ready() < replicas {
-        let message = pod_problem(&seen.pods)
-            .unwrap_or_else(|| format!("{} of {replicas} replicas are Ready", seen.ready()));
+    if observed.ready() < replicas {
+        let message = pod_problem(&observed.pods)
+            .unwrap_or_else(|| format!("{} of {replicas} replicas are Ready", observed.ready()));
         return wait(control_plane_functional::NO_READY_REPLICAS.name, &message);
     }
-    if let Some((reason, message)) = routing::problem(seen) {
+    if let Some((reason, message)) = routing::problem(observed) {
         return wait(reason.name, &message);
     }
     if situation.kubeconfig == Some(KubeconfigState::NotOurs) {
@@ -493,14 +500,14 @@ fn wait(situation: &Situation<'_>) -> Step {
 }
 
 /// When to ask etcd again if it was asked in vain. While none of its pods is Ready it is not asked at all.
-fn next_question(seen: &Observed) -> Option<Timestamp> {
-    seen.members.as_ref().filter(|members| members.yes().is_none()).and_then(|_| etcd_retry(seen))
+fn next_question(observed: &Observed) -> Option<Timestamp> {
+    observed.members.as_ref().filter(|members| members.yes().is_none()).and_then(|_| etcd_retry(observed))
 }
 
 /// Changes in etcd cannot be watched, so it is asked again after a second. If it does not answer, the delay doubles
 /// each time, up to half a minute. When one of its pods becomes Ready, it is asked at once.
-fn etcd_retry(seen: &Observed) -> Option<Timestamp> {
+fn etcd_retry(observed: &Observed) -> Option<Timestamp> {
     const MAX: u32 = 30;
-    let seconds = 1_u32.checked_shl(seen.etcd_tries.saturating_sub(1)).unwrap_or(MAX).clamp(1, MAX);
-    seen.now.checked_add(SignedDuration::from_secs(i64::from(seconds))).ok()
+    let seconds = 1_u32.checked_shl(observed.etcd_tries.saturating_sub(1)).unwrap_or(MAX).clamp(1, MAX);
+    observed.now.checked_add(SignedDuration::from_secs(i64::from(seconds))).ok()
 }

@@ -95,13 +95,13 @@ pub async fn run(context: Context, options: Options) {
 }
 
 /// Whether an effect writes to the management cluster even if the pods run in a hosting cluster.
-fn stays_in_management_cluster(seen: &Observed, effect: &Effect<Action>) -> bool {
+fn stays_in_management_cluster(observed: &Observed, effect: &Effect<Action>) -> bool {
     match effect {
         Effect::AddFinalizer | Effect::RemoveFinalizer => true,
         Effect::Create(object) => object.types.as_ref().is_some_and(|types| types.kind == "Snapshot"),
         Effect::Delete { what, .. } | Effect::Patch { what, .. } => {
             what.resource.group == "k0smotron.io"
-                || (what.resource.kind == "Secret" && seen.names().is_in_management_cluster(&what.name))
+                || (what.resource.kind == "Secret" && observed.names().is_in_management_cluster(&what.name))
         }
         _ => false,
     }
@@ -127,25 +127,26 @@ impl Controller for Clusters {
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
 
     async fn observe(&self, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Self::Observed> {
-        let mut seen = observe::itself(&self.here, reconcile);
+        let mut observed = observe::itself(&self.here, reconcile);
         let hosted = match self.elsewhere.of(reconcile).await? {
             Ok(hosted) => hosted.unwrap_or_else(|| self.here.clone()),
             Err(hosting) => {
-                seen.hosting = hosting;
-                return Ok((seen, self.here.clone()));
+                observed.hosting = hosting;
+                return Ok((observed, self.here.clone()));
             }
         };
-        let is_remote_deletion = seen.deleting && hosted.remote.is_some();
-        let seen =
-            match Box::pin(observe::observe(&hosted, &reconcile.in_cluster(&hosted.context), seen)).await {
+        let is_remote_deletion = observed.deleting && hosted.remote.is_some();
+        let observed =
+            match Box::pin(observe::observe(&hosted, &reconcile.in_cluster(&hosted.context), observed)).await
+            {
                 // It must end even if the root owner, which the cache lacks, cannot be read (H-57).
                 Err(error) if is_remote_deletion && reconcile.reads == Reads::Cached => {
                     let hosting = Hosting::Unusable(Problem::Unreachable, reconcile::for_users(&error));
                     Observed { hosting, ..observe::itself(&self.here, reconcile) }
                 }
-                seen => seen?,
+                observed => observed?,
             };
-        Ok((seen, hosted))
+        Ok((observed, hosted))
     }
 
     fn plan(&self, (observed, _): &Self::Observed) -> Plan<HostedClusterStatus, Action> {
@@ -161,8 +162,8 @@ impl Controller for Clusters {
         act::act(hosted, &reconcile.in_cluster(&hosted.context), observed, action).await
     }
 
-    fn place<'a>((seen, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
-        (!stays_in_management_cluster(seen, effect)).then_some(&hosted.context)
+    fn place<'a>((observed, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
+        (!stays_in_management_cluster(observed, effect)).then_some(&hosted.context)
     }
 
     /// An object that the API server finds invalid means an error in the spec. A taken node port has a condition of its

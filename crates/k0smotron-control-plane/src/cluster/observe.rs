@@ -36,7 +36,7 @@ use reconcile::{Cache, Entry, Key, Reads, Reconcile};
 
 use super::clients::Memory;
 use super::clients::hosted::Hosted;
-use super::model::facts::{self, BudgetFact, Seen};
+use super::model::facts::{self, BudgetFact, Object};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
@@ -72,91 +72,93 @@ struct Reader<'a> {
 pub(super) async fn observe(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
-    mut seen: Observed,
+    mut observed: Observed,
 ) -> anyhow::Result<Observed> {
     let reader = Reader { hosted, reconcile };
-    reader.read_objects(&mut seen).await?;
+    reader.read_objects(&mut observed).await?;
     if hosted.remote.is_some() {
-        reader.read_hosting(&mut seen).await?;
+        reader.read_hosting(&mut observed).await?;
     }
-    data_volume::fill_in(&mut seen);
-    let takes_over = recognition::is_due(&seen);
-    if takes_over && !reader.read_for_take_over(&mut seen).await? {
-        return Ok(seen);
+    data_volume::fill_in(&mut observed);
+    let takes_over = recognition::is_due(&observed);
+    if takes_over && !reader.read_for_take_over(&mut observed).await? {
+        return Ok(observed);
     }
-    former::set_aside(&mut seen);
-    match Extent::of(&seen) {
+    former::set_aside(&mut observed);
+    match Extent::of(&observed) {
         Extent::Obstructed(_) => {}
         Extent::Deletion => {
             hosted.management.monitors.forget(&reconcile.key);
-            reader.read_before(&mut seen).await;
+            reader.read_before(&mut observed).await;
             // A StatefulSet of somebody else must not be deleted.
-            seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
-            seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
+            observed.control_plane.take_if(|set| !observed.origin.ownership(set).is_own());
+            observed.etcd.take_if(|set| !observed.origin.ownership(set).is_own());
         }
         Extent::WithoutRootOwner | Extent::FormerCluster => {
-            reader.read_recovery(&mut seen).await?;
+            reader.read_recovery(&mut observed).await?;
         }
         Extent::TakeOver | Extent::Whole => {
-            reader.read_inputs(&mut seen).await?;
+            reader.read_inputs(&mut observed).await?;
             if !takes_over {
-                reader.read_what_runs(&mut seen).await?;
+                reader.read_what_runs(&mut observed).await?;
             }
         }
     }
-    Ok(seen)
+    Ok(observed)
 }
 
 impl Reader<'_> {
     /// The spec to follow, and what it refers to.
-    async fn read_inputs(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        self.read_replaced_sets(seen).await?;
-        if seen.sets().any(|set| set.fact.recorded) {
-            self.read_by_go_labels(seen).await?;
+    async fn read_inputs(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        self.read_replaced_sets(observed).await?;
+        if observed.sets().any(|set| set.fact.recorded) {
+            self.read_by_go_labels(observed).await?;
         }
-        images::fill_in(seen);
-        self.read_key_secret(seen).await?;
-        self.choose_spec(seen).await?;
-        self.read_nodes(seen).await;
-        foreign_objects::set_aside(seen);
-        self.read_storage_class(seen).await?;
-        self.read_recovery(seen).await?;
-        self.read_before(seen).await;
-        before::start_without_upgrade(seen);
-        let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
-        self.read_secrets(seen, &parts).await?;
-        self.read_pending_snapshot(seen).await?;
-        self.read_foreign_objects(seen, &parts).await
+        images::fill_in(observed);
+        self.read_key_secret(observed).await?;
+        self.choose_spec(observed).await?;
+        self.read_nodes(observed).await;
+        foreign_objects::set_aside(observed);
+        self.read_storage_class(observed).await?;
+        self.read_recovery(observed).await?;
+        self.read_before(observed).await;
+        before::start_without_upgrade(observed);
+        let parts: Vec<_> = validation::wanted(observed).iter().flat_map(inventory::needed).collect();
+        self.read_secrets(observed, &parts).await?;
+        self.read_pending_snapshot(observed).await?;
+        self.read_foreign_objects(observed, &parts).await
     }
 
-    async fn read_what_runs(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        self.read_unwatched_claim(seen).await?;
-        seen.missing_pods = self.try_missing_pods(seen).await;
-        let Placement { user, refuses_root, image_check, .. } = std::mem::take(&mut seen.placement);
-        seen.placement = Placement { user, refuses_root, image_check, ..self.read_placement(seen).await };
-        self.read_local_data(seen).await?;
-        self.read_members(seen).await?;
-        self.read_survivors(seen).await?;
-        self.read_databases(seen).await?;
+    async fn read_what_runs(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        self.read_unwatched_claim(observed).await?;
+        observed.missing_pods = self.try_missing_pods(observed).await;
+        let Placement { user, refuses_root, image_check, .. } = std::mem::take(&mut observed.placement);
+        observed.placement =
+            Placement { user, refuses_root, image_check, ..self.read_placement(observed).await };
+        self.read_local_data(observed).await?;
+        self.read_members(observed).await?;
+        self.read_survivors(observed).await?;
+        self.read_databases(observed).await?;
         // A measurement may start a growth.
-        self.try_growths(seen).await?;
-        seen.budgets = read_budgets(&self.hosted.budgets, seen);
-        self.read_workload_cluster(seen).await?;
-        self.read_health(seen);
-        if let Some((variant, refusal)) = self.try_image_check(seen).await {
-            (seen.placement.image_check.variant, seen.placement.image_check.refusal) = (variant, refusal);
+        self.try_growths(observed).await?;
+        observed.budgets = read_budgets(&self.hosted.budgets, observed);
+        self.read_workload_cluster(observed).await?;
+        self.read_health(observed);
+        if let Some((variant, refusal)) = self.try_image_check(observed).await {
+            (observed.placement.image_check.variant, observed.placement.image_check.refusal) =
+                (variant, refusal);
         }
-        self.keep_address_of_held_back_pods(seen).await?;
-        self.try_routes(seen).await?;
-        self.find_forbidden_hosts(seen);
+        self.keep_address_of_held_back_pods(observed).await?;
+        self.try_routes(observed).await?;
+        self.find_forbidden_hosts(observed);
         // The type of the Service may be another one now.
-        self.read_nodes(seen).await;
-        self.try_successor(seen).await;
+        self.read_nodes(observed).await;
+        self.try_successor(observed).await;
         Ok(())
     }
 
     /// The objects that the caches know as its own.
-    async fn read_objects(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    async fn read_objects(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let Self { hosted, reconcile } = *self;
         let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
         let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
@@ -165,66 +167,69 @@ impl Reader<'_> {
         let exists =
             |record: String| hosted.secrets.get(&Key::new(&reconcile.key.namespace, record)).is_some();
         let is_replacing =
-            || seen.status.volume_resize.is_some() || names.replaced_sets().into_iter().any(exists);
+            || observed.status.volume_resize.is_some() || names.replaced_sets().into_iter().any(exists);
         let mut others = reconcile.clone();
-        if seen.deleting && hosted.remote.is_none() && !is_replacing() {
+        if observed.deleting && hosted.remote.is_none() && !is_replacing() {
             others.reads = Reads::Cached;
         }
-        seen.services = all(others.list_here(&hosted.services, &ours).await?);
-        seen.secrets = all(others.list_here(&hosted.secrets, &of_secrets).await?);
+        observed.services = all(others.list_here(&hosted.services, &ours).await?);
+        observed.secrets = all(others.list_here(&hosted.secrets, &of_secrets).await?);
         if hosted.remote.is_some() {
             let here = all(reconcile.list_here(&hosted.management.secrets, &of_secrets).await?);
-            let is_here = |secret: &Seen<_>| names.is_in_management_cluster(&secret.name);
-            seen.secrets.retain(|secret| !is_here(secret));
-            seen.secrets.extend(here.into_iter().filter(is_here));
+            let is_here = |secret: &Object<_>| names.is_in_management_cluster(&secret.name);
+            observed.secrets.retain(|secret| !is_here(secret));
+            observed.secrets.extend(here.into_iter().filter(is_here));
         }
-        seen.config_maps = all(others.list_here(&hosted.config_maps, &ours).await?);
-        seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
+        observed.config_maps = all(others.list_here(&hosted.config_maps, &ours).await?);
+        observed.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
         // No disruptive step depends on them.
-        seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
+        observed.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
         let pods = all(others.list_here(&hosted.pods, &ours).await?);
         // Other pods may have the same labels, such as those of Go's defragmentation Job.
         let (control_plane, etcd) = (names.control_plane(), names.etcd());
-        (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
+        (observed.etcd_pods, observed.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
         let of_recovery = pod_stem(&names);
-        seen.recovery.quorum.pods = seen.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
+        observed.recovery.quorum.pods =
+            observed.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
         let of_check = names.image_check();
-        seen.placement.image_check.pods = seen.pods.extract_if(.., |pod| pod.stem() == of_check).collect();
-        seen.pods.retain(|pod| pod.stem() == control_plane);
+        observed.placement.image_check.pods =
+            observed.pods.extract_if(.., |pod| pod.stem() == of_check).collect();
+        observed.pods.retain(|pod| pod.stem() == control_plane);
         let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
-        seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));
-        seen.etcd = set(etcd).await?.map(|entry| Seen::of(&entry));
-        self.read_by_go_labels(seen).await
+        observed.control_plane = set(control_plane).await?.map(|entry| Object::of(&entry));
+        observed.etcd = set(etcd).await?.map(|entry| Object::of(&entry));
+        self.read_by_go_labels(observed).await
     }
 
     /// With a part of the nodes, the one whose address is in use could seem to be gone.
-    async fn read_nodes(&self, seen: &mut Observed) {
-        if !seen.nodes.is_empty()
-            || !exposure::needs_nodes(&seen.spec)
-            || matches!(seen.hosting, Hosting::Unusable(..))
+    async fn read_nodes(&self, observed: &mut Observed) {
+        if !observed.nodes.is_empty()
+            || !exposure::needs_nodes(&observed.spec)
+            || matches!(observed.hosting, Hosting::Unusable(..))
         {
             return;
         }
         match self.hosted.nodes().filled(FIRST_LIST).await {
-            Ok(()) => seen.nodes = all(self.hosted.nodes().all()),
+            Ok(()) => observed.nodes = all(self.hosted.nodes().all()),
             Err(missing) => {
                 let message =
                     format!("{missing}; allow that in the hosting cluster, or set spec.externalAddress");
-                seen.hosting = Hosting::Unusable(Problem::Forbidden, message);
+                observed.hosting = Hosting::Unusable(Problem::Forbidden, message);
             }
         }
     }
 
     /// A PVC that a user has created may lack the labels by which PVCs are watched, and must not count as lost.
-    async fn read_unwatched_claim(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
+    async fn read_unwatched_claim(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
         let name = claims::first_with_data(&wanted);
-        let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen).is_some();
-        if matters && seen.claims.iter().all(|claim| claim.name != name) {
+        let matters =
+            loss::of(observed, &wanted) == Some(Loss::Claims) || request::target(observed).is_some();
+        if matters && observed.claims.iter().all(|claim| claim.name != name) {
             // Our roles allow no get of PVCs.
-            let api = self.hosted.api(&seen.origin.namespace, self.hosted.claims.resource());
+            let api = self.hosted.api(&observed.origin.namespace, self.hosted.claims.resource());
             for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
-                seen.claims.push(Seen::uncached(&found, facts::claim(found.clone())?));
+                observed.claims.push(Object::uncached(&found, facts::claim(found.clone())?));
             }
         }
         Ok(())
@@ -292,19 +297,22 @@ fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
     hosted.management.requests.find(uids, &[uid]).iter().filter(|it| !it.deleting()).map(request).collect()
 }
 
-fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Seen<F>> {
-    entries.into_iter().map(|entry| Seen::of(&entry)).collect()
+fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Object<F>> {
+    entries.into_iter().map(|entry| Object::of(&entry)).collect()
 }
 
 /// The budgets that matter to a cluster.
-fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFact>> {
-    let (namespace, names) = (&seen.origin.namespace, seen.names());
+fn read_budgets(cache: &Cache<BudgetFact>, observed: &Observed) -> Vec<Object<BudgetFact>> {
+    let (namespace, names) = (&observed.origin.namespace, observed.names());
     let own = [names.control_plane(), names.etcd()];
     let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
-    if seen.spec.effective_replicas() > 1 || seen.etcd_pods.len() > 1 || only_copy::is_pinned(seen) {
+    if observed.spec.effective_replicas() > 1
+        || observed.etcd_pods.len() > 1
+        || only_copy::is_pinned(observed)
+    {
         let author =
             |budget: &Entry<BudgetFact>| budget.fact.selector.iter().map(|_| "user".to_owned()).collect();
         all.extend(cache.find_in(namespace, author, &["user"]));
     }
-    all.iter().map(|budget| Seen::of(budget)).collect()
+    all.iter().map(|budget| Object::of(budget)).collect()
 }

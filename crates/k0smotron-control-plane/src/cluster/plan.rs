@@ -28,7 +28,7 @@ use reconcile::{Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
 use serde_json::{Value, json};
 
 use super::decide::{self, Deletion, Step};
-use super::model::facts::{Seen, SetFact};
+use super::model::facts::{Object, SetFact};
 use super::model::hosting::Hosting;
 use super::model::members::Database;
 use super::model::observed::{FollowedSpec, Observed, Request};
@@ -55,24 +55,24 @@ pub type ClusterPlan = Plan<HostedClusterStatus, Action>;
 const SOON: Next = Next::In(Duration::from_secs(1));
 
 /// The plan for an observation.
-pub fn plan(seen: &Observed) -> ClusterPlan {
-    if let Some(plan) = from_go::plan(seen).or_else(|| hosting::plan(seen)) {
+pub fn plan(observed: &Observed) -> ClusterPlan {
+    if let Some(plan) = from_go::plan(observed).or_else(|| hosting::plan(observed)) {
         return plan;
     }
-    if seen.deleting {
-        return before::deletion(seen).unwrap_or_else(|| delete(seen, &decide::deletion(seen)));
+    if observed.deleting {
+        return before::deletion(observed).unwrap_or_else(|| delete(observed, &decide::deletion(observed)));
     }
     // The last valid spec is followed although this release may find an error in it.
-    let errors = if seen.followed.is_current() { validation::errors(seen) } else { Vec::new() };
-    match Situation::of(seen) {
+    let errors = if observed.followed.is_current() { validation::errors(observed) } else { Vec::new() };
+    match Situation::of(observed) {
         Ok(situation) if errors.is_empty() => maintain(&situation),
-        Err(errors_of_situation) if errors.is_empty() => reject(seen, &errors_of_situation),
-        _ => reject(seen, &errors),
+        Err(errors_of_situation) if errors.is_empty() => reject(observed, &errors_of_situation),
+        _ => reject(observed, &errors),
     }
 }
 
 fn maintain(situation: &Situation<'_>) -> ClusterPlan {
-    let seen = situation.seen;
+    let observed = situation.observed;
     let step = decide::decide(situation);
     let mut plan = Plan::nothing(name(&step), message(&step));
     (plan.status, plan.conditions) = status::of(situation, &step);
@@ -81,11 +81,11 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     plan.next = next_timer(situation);
     // Settings are taken back once the status records that, and a change of the status alone triggers no reconcile.
     let rolled_back = |status: &HostedClusterStatus| status.health.clone().and_then(|it| it.rolled_back);
-    if plan.status.as_ref().and_then(rolled_back) != rolled_back(&seen.status) {
+    if plan.status.as_ref().and_then(rolled_back) != rolled_back(&observed.status) {
         plan.next = plan.next.or_sooner(SOON);
     }
-    if let Some(end) = status::patience::timer(seen, &plan.conditions) {
-        plan.next = plan.next.or_sooner(until(seen, end));
+    if let Some(end) = status::patience::timer(observed, &plan.conditions) {
+        plan.next = plan.next.or_sooner(until(observed, end));
     }
     let permit = step.disruption(situation).and_then(|it| situation.permit(it).ok());
     match &step {
@@ -101,7 +101,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::TakeBack => data::take_back(&mut plan, situation),
         Step::Open => plan.effects = open(situation),
         Step::RestartControlPlane(pod) | Step::RestartEtcd(pod) => {
-            plan.effects.extend(permit.map(|permit| disrupt::restart(permit, seen, pod)));
+            plan.effects.extend(permit.map(|permit| disrupt::restart(permit, observed, pod)));
             plan.events.push(Event::normal(event::RESTARTING_POD, message(&step)));
         }
         Step::ForcePod(pod) => {
@@ -127,7 +127,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::Wait(_, _, at) => {
             declare(&mut plan, situation, &step);
             if let Some(at) = at {
-                plan.next = plan.next.or_sooner(until(seen, *at));
+                plan.next = plan.next.or_sooner(until(observed, *at));
             }
         }
         Step::Settled => declare(&mut plan, situation, &step),
@@ -140,7 +140,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
             if let Some(live) = situation.service.filter(|_| situation.wanted.node_ports_are_chosen()) {
                 service::keep_node_ports(object, live);
             }
-            if seen.lacks(object) {
+            if observed.lacks(object) {
                 // Somebody else may have an object of this name that the caches lack (H-7).
                 reconcile::if_absent(object);
             }
@@ -153,13 +153,13 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         });
     }
     // Any other object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
-    if let Some(error) = unfit.filter(|_| seen.followed.is_current()) {
-        return reject(seen, &[error]);
+    if let Some(error) = unfit.filter(|_| observed.followed.is_current()) {
+        return reject(observed, &[error]);
     }
     // A record is deleted only if live reads confirm that its StatefulSet exists.
-    plan.disruptive |= replacement::records(seen)
-        .any(|record| plan.effects.contains(&remove::<Secret>(seen, &record.name, &record.uid)));
-    let ends_pods = plan.all_effects().any(|effect| disrupt::ends_pods(seen, effect));
+    plan.disruptive |= replacement::records(observed)
+        .any(|record| plan.effects.contains(&remove::<Secret>(observed, &record.name, &record.uid)));
+    let ends_pods = plan.all_effects().any(|effect| disrupt::ends_pods(observed, effect));
     plan.disruptive |= ends_pods;
     keyring::accompany(&mut plan, situation, &step);
     quorum::accompany(&mut plan, situation);
@@ -167,9 +167,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     before::accompany(&mut plan, situation, &step);
     image_check::accompany(&mut plan, situation, &step);
     plan.effects.extend(recovery::record_cas(situation));
-    if !plan.disruptive && !seen.recovery.is_paused {
-        let removals = tracking::removals(seen);
-        plan.events.extend((!removals.is_empty()).then(|| tracking::warning(seen)));
+    if !plan.disruptive && !observed.recovery.is_paused {
+        let removals = tracking::removals(observed);
+        plan.events.extend((!removals.is_empty()).then(|| tracking::warning(observed)));
         plan.independent.extend(removals);
     }
     let pruned = events::of_pruned(plan.all_effects(), plan.disruptive);
@@ -179,8 +179,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
 
 /// When to look again although nothing that is watched has changed.
 fn next_timer(situation: &Situation<'_>) -> Next {
-    let seen = situation.seen;
-    let (pods, etcd_pods): (Vec<_>, Vec<_>) = (seen.pods.iter().collect(), seen.etcd_pods.iter().collect());
+    let observed = situation.observed;
+    let (pods, etcd_pods): (Vec<_>, Vec<_>) =
+        (observed.pods.iter().collect(), observed.etcd_pods.iter().collect());
     let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
     let timers = rollouts
         .iter()
@@ -188,59 +189,61 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .filter_map(Rollout::timer)
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
-        .chain(former_routes::until(situation).filter(|until| *until > seen.now))
-        .chain([dead::timer(seen), rollback::timer(seen), seen.space.again].into_iter().flatten())
-        .chain(retry(seen))
-        .chain(seen.routes.retry)
-        .chain(seen.refused_successors.iter().map(|refused| refused.again))
-        .chain(seen.missing_pods.as_ref().map(|missing| missing.again))
-        .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
-    let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));
-    if situation.blocked.is_some() && needs_kubelets(seen, &situation.wanted) {
+        .chain(former_routes::until(situation).filter(|until| *until > observed.now))
+        .chain([dead::timer(observed), rollback::timer(observed), observed.space.again].into_iter().flatten())
+        .chain(retry(observed))
+        .chain(observed.routes.retry)
+        .chain(observed.refused_successors.iter().map(|refused| refused.again))
+        .chain(observed.missing_pods.as_ref().map(|missing| missing.again))
+        .chain(
+            observed.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > observed.now),
+        );
+    let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(observed, at)));
+    if situation.blocked.is_some() && needs_kubelets(observed, &situation.wanted) {
         // Updates of the nodes of the workload cluster are not watched.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
     }
-    if seen.databases.is_some() {
+    if observed.databases.is_some() {
         // A defragmentation is due, and may wait for a member that does not answer.
         next = next.or_sooner(Next::In(Duration::from_secs(30)));
     }
-    if !seen.refused_expansions.is_empty() {
+    if !observed.refused_expansions.is_empty() {
         // Nor are storage classes and quotas.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
     }
-    if seen.workload.as_ref().is_some_and(|workload| workload.yes().is_none()) {
-        next = next.or_sooner(workload_retry(seen));
+    if observed.workload.as_ref().is_some_and(|workload| workload.yes().is_none()) {
+        next = next.or_sooner(workload_retry(observed));
     }
     next
 }
 
 /// A workload cluster that did not answer is asked again after two seconds, because its Service may not know the pod
 /// yet that has just become Ready. Then the delay doubles each time, since nothing depends on the answer.
-fn workload_retry(seen: &Observed) -> Next {
+fn workload_retry(observed: &Observed) -> Next {
     const MAX: u64 = 60;
-    let seconds = 1_u64.checked_shl(seen.workload_tries).unwrap_or(MAX).clamp(2, MAX);
+    let seconds = 1_u64.checked_shl(observed.workload_tries).unwrap_or(MAX).clamp(2, MAX);
     Next::In(Duration::from_secs(seconds))
 }
 
-fn retry(seen: &Observed) -> Option<Timestamp> {
-    if let FollowedSpec::LastValid { retry, .. } = seen.followed { retry } else { seen.retry }
+fn retry(observed: &Observed) -> Option<Timestamp> {
+    if let FollowedSpec::LastValid { retry, .. } = observed.followed { retry } else { observed.retry }
 }
 
-fn until(seen: &Observed, at: Timestamp) -> Next {
-    let left = Duration::try_from(at.duration_since(seen.now)).unwrap_or_default();
+fn until(observed: &Observed, at: Timestamp) -> Next {
+    let left = Duration::try_from(at.duration_since(observed.now)).unwrap_or_default();
     Next::In(left.max(Duration::from_millis(100)))
 }
 
 /// Everything else is still declared, because a policy may refuse these steps for a long time.
 fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
-    let seen = situation.seen;
-    let Some(set) = seen.sets().find(|set| set.name == name) else { return };
+    let observed = situation.observed;
+    let Some(set) = observed.sets().find(|set| set.name == name) else { return };
     declare(plan, situation, &Step::Replace(name.to_owned(), step.clone()));
     objects::leave_out(plan, name);
-    plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
+    plan.effects.extend(replacement::effects(observed, &situation.wanted, set, step));
     plan.disruptive = *step == Replace::Delete;
     match step {
-        Replace::Keep(Keep::Wait(at)) => plan.next = plan.next.or_sooner(until(seen, *at)),
+        Replace::Keep(Keep::Wait(at)) => plan.next = plan.next.or_sooner(until(observed, *at)),
         // A change of the status alone triggers no reconcile.
         Replace::Confirm => plan.next = plan.next.or_sooner(SOON),
         _ => {}
@@ -296,7 +299,7 @@ fn change_members(
     step: &MemberStep,
     permit: Option<Permit>,
 ) {
-    let seen = situation.seen;
+    let observed = situation.observed;
     plan.next = plan.next.or_sooner(SOON);
     match step {
         MemberStep::Record(_) | MemberStep::Resize(_) => {
@@ -328,14 +331,16 @@ fn change_members(
             plan.events.push(Event::normal(event::MEMBER_REMOVED, message));
         }
         MemberStep::DeleteClaim(pod) => {
-            let claim = seen.etcd_claim(pod);
-            plan.effects
-                .extend(permit.zip(claim).map(|(permit, claim)| disrupt::delete_claim(permit, seen, claim)));
+            let claim = observed.etcd_claim(pod);
+            plan.effects.extend(
+                permit.zip(claim).map(|(permit, claim)| disrupt::delete_claim(permit, observed, claim)),
+            );
             plan.disruptive = true;
         }
         MemberStep::DeletePod(name) => {
-            let pod = seen.etcd_pods.iter().find(|pod| pod.name == *name);
-            plan.effects.extend(permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, seen, pod)));
+            let pod = observed.etcd_pods.iter().find(|pod| pod.name == *name);
+            plan.effects
+                .extend(permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, observed, pod)));
             plan.disruptive = true;
         }
         MemberStep::Nothing
@@ -346,39 +351,42 @@ fn change_members(
     }
 }
 
-fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
+fn reject(observed: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     let mut plan = Plan::nothing("Reject", ValidationError::join(errors));
-    (plan.status, plan.conditions) = status::of_rejected(seen, errors);
+    (plan.status, plan.conditions) = status::of_rejected(observed, errors);
     plan.events = events::of_conditions(&plan.conditions);
-    plan.effects = prune_routes::give_way(seen);
-    plan.next = seen.routes.retry.or(retry(seen)).map_or(Next::OnChange, |at| until(seen, at));
+    plan.effects = prune_routes::give_way(observed);
+    plan.next = observed.routes.retry.or(retry(observed)).map_or(Next::OnChange, |at| until(observed, at));
     plan
 }
 
-fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
+fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     // A deletion needs no valid spec, so it has no situation, and is permitted whatever blockers may apply.
-    let Ok(permit) = permits::request(Disruption::DiscardData, |_| true) else { return reject(seen, &[]) };
-    let set = |set: &Option<Seen<SetFact>>| -> Vec<Effect<Action>> {
+    let Ok(permit) = permits::request(Disruption::DiscardData, |_| true) else {
+        return reject(observed, &[]);
+    };
+    let set = |set: &Option<Object<SetFact>>| -> Vec<Effect<Action>> {
         let Some(set) = set else { return Vec::new() };
-        let labels = retention::unlabelled(seen, set).into_iter().map(|it| objects::label(seen, it));
-        labels.chain((!set.deleting).then(|| disrupt::delete_set(permit, seen, set))).collect()
+        let labels = retention::unlabelled(observed, set).into_iter().map(|it| objects::label(observed, it));
+        labels.chain((!set.deleting).then(|| disrupt::delete_set(permit, observed, set))).collect()
     };
     let (mut message, last) = match deletion {
         Deletion::Keep(keep) => {
-            ("marking the PVCs to be retained".to_owned(), retention::effects(seen, keep))
+            ("marking the PVCs to be retained".to_owned(), retention::effects(observed, keep))
         }
         Deletion::ControlPlane | Deletion::AwaitPods(_) => {
-            ("deleting the control plane".to_owned(), set(&seen.control_plane))
+            ("deleting the control plane".to_owned(), set(&observed.control_plane))
         }
-        Deletion::Etcd => ("deleting etcd".to_owned(), set(&seen.etcd)),
+        Deletion::Etcd => ("deleting etcd".to_owned(), set(&observed.etcd)),
         Deletion::RemoveFinalizer => {
-            let claims =
-                retention::without_owner(seen).map(|claim| disrupt::delete_claim(permit, seen, claim));
-            let pods = replacement::pods_without_set(seen).map(|pod| disrupt::delete_pod(permit, seen, pod));
+            let claims = retention::without_owner(observed)
+                .map(|claim| disrupt::delete_claim(permit, observed, claim));
+            let pods =
+                replacement::pods_without_set(observed).map(|pod| disrupt::delete_pod(permit, observed, pod));
             let effects = pods
                 .chain(claims)
-                .chain(keyring::removal(seen))
-                .chain(hosting::remove_root_owner(seen))
+                .chain(keyring::removal(observed))
+                .chain(hosting::remove_root_owner(observed))
                 .chain([Effect::RemoveFinalizer])
                 .collect();
             ("removing the finalizer; garbage collection deletes the rest".to_owned(), effects)
@@ -390,12 +398,12 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
         Deletion::Done => (
             format!(
                 "waiting for other controllers to remove their finalizers: {}",
-                seen.other_finalizers.join(", ")
+                observed.other_finalizers.join(", ")
             ),
             Vec::new(),
         ),
     };
-    if seen.hosting != Hosting::Here && seen.has_finalizer && *deletion != Deletion::Orphan {
+    if observed.hosting != Hosting::Here && observed.has_finalizer && *deletion != Deletion::Orphan {
         let remedy = format!(
             "; if the hosting cluster refuses the deletion, leave the objects there by setting the \
              annotation {}: \"true\"",
@@ -407,26 +415,26 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     // PVCs are deleted too, now or by garbage collection, so which of them stay is decided again on live reads.
     plan.disruptive = last.iter().any(|effect| matches!(effect, Effect::Delete { .. }))
         // The cache may not know yet that pods have lost their StatefulSet.
-        || (*deletion == Deletion::RemoveFinalizer && replacement::records(seen).next().is_some());
+        || (*deletion == Deletion::RemoveFinalizer && replacement::records(observed).next().is_some());
     // Join token requests go first, but are not waited for, because their tokens end with the workload cluster.
-    let requests = if seen.orphans() { &[][..] } else { &seen.requests };
+    let requests = if observed.orphans() { &[][..] } else { &observed.requests };
     let is_first_or_last = matches!(deletion, Deletion::ControlPlane | Deletion::RemoveFinalizer);
-    let cas = keyring::keep_cas(seen).filter(|_| is_first_or_last);
+    let cas = keyring::keep_cas(observed).filter(|_| is_first_or_last);
     plan.effects = requests.iter().map(remove_request).chain(cas).chain(last).collect();
-    (plan.status, plan.conditions) = status::of_deleted(seen, &message);
+    (plan.status, plan.conditions) = status::of_deleted(observed, &message);
     if let Deletion::Keep(Keep::Wait(at)) | Deletion::AwaitPods(at) = deletion {
-        plan.next = until(seen, *at);
+        plan.next = until(observed, *at);
     }
     if *deletion == Deletion::RemoveFinalizer {
-        plan.events.extend(keyring::kept(seen).into_iter().chain(keyring::cas_kept(seen)));
-        plan.events.extend(before::missed(seen));
-        let kept: Vec<_> = retention::kept(seen).map(|claim| claim.name.as_str()).collect();
+        plan.events.extend(keyring::kept(observed).into_iter().chain(keyring::cas_kept(observed)));
+        plan.events.extend(before::missed(observed));
+        let kept: Vec<_> = retention::kept(observed).map(|claim| claim.name.as_str()).collect();
         if !kept.is_empty() {
             let message = format!("these PVCs stay: {}", kept.join(", "));
             plan.events.push(Event::normal(event::VOLUMES_KEPT, message));
         }
-        if let Some(external) = seen.storage().external_etcd() {
-            let prefix = external.prefix_of(&seen.origin.namespace, &seen.origin.name);
+        if let Some(external) = observed.storage().external_etcd() {
+            let prefix = external.prefix_of(&observed.origin.namespace, &observed.origin.name);
             let message = format!("the keys below /{}/ stay in the external etcd", prefix.trim_matches('/'));
             plan.events.push(Event::normal(event::DATA_KEPT, message));
         }
@@ -440,8 +448,8 @@ impl Harmless for ConfigMap {}
 impl Harmless for Secret {}
 impl Harmless for Service {}
 
-fn remove<K: Harmless>(seen: &Observed, name: &str, uid: &str) -> Effect<Action> {
-    Effect::Delete { what: ObjectId::of::<K>(&seen.origin.namespace, name), uid: uid.to_owned() }
+fn remove<K: Harmless>(observed: &Observed, name: &str, uid: &str) -> Effect<Action> {
+    Effect::Delete { what: ObjectId::of::<K>(&observed.origin.namespace, name), uid: uid.to_owned() }
 }
 
 fn annotate(what: ObjectId, uid: &str, annotations: &Value) -> Effect<Action> {

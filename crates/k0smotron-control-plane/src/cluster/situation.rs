@@ -17,7 +17,7 @@ use workload::keys::KubeconfigState;
 
 use super::model::data_record::DataPhase;
 use super::model::endpoint::Endpoint;
-use super::model::facts::{Seen, ServiceFact};
+use super::model::facts::{Object, ServiceFact};
 use super::model::observed::{Observed, count};
 use super::model::record::Record;
 use super::model::routes::Port;
@@ -50,11 +50,11 @@ use super::rules::storage::{claims, space};
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
     /// The observation.
-    pub seen: &'a Observed,
+    pub observed: &'a Observed,
     /// The desired state.
     pub wanted: Wanted<'a>,
     /// The Service, once it has an address.
-    pub service: Option<&'a Seen<ServiceFact>>,
+    pub service: Option<&'a Object<ServiceFact>>,
     /// Where the API is reached.
     pub exposure: Exposure,
     /// The address that stays published until a pod serves the new one.
@@ -111,37 +111,41 @@ pub struct Situation<'a> {
 
 impl<'a> Situation<'a> {
     /// Derives it, or returns the errors of the spec.
-    pub fn of(seen: &'a Observed) -> Result<Self, Vec<ValidationError>> {
-        let wanted = validation::wanted(seen)?;
-        let service = seen
+    pub fn of(observed: &'a Observed) -> Result<Self, Vec<ValidationError>> {
+        let wanted = validation::wanted(observed)?;
+        let service = observed
             .service(&wanted.service_name())
             .filter(|service| !service.deleting && !service.fact.cluster_ips.is_empty());
         let (exposure, exposure_timer) = match service {
-            Some(service) => exposure(&wanted, service, &seen.nodes, seen.status.endpoint.as_ref(), seen.now),
+            Some(service) => {
+                exposure(&wanted, service, &observed.nodes, observed.status.endpoint.as_ref(), observed.now)
+            }
             None => (Exposure::Waiting(WAITING_FOR_ADDRESS, "the Service is being created".to_owned()), None),
         };
-        let former_addresses = former_addresses(seen, &exposure);
-        let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
-        let secret = |name: &str| seen.secret(name).cloned();
+        let former_addresses = former_addresses(observed, &exposure);
+        let trusted = observed.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
+        let secret = |name: &str| observed.secret(name).cloned();
         let needs_former_cas =
-            seen.has_run() && (!seen.origin.starts_empty() || seen.sets().next().is_some());
-        let mut certificates = certificates::check(&wanted, &secret, needs_former_cas, trusted, seen.now);
-        certificates.check_nats(seen);
-        if request::keeps_down(seen) && !certificates.missing.is_empty() {
+            observed.has_run() && (!observed.origin.starts_empty() || observed.sets().next().is_some());
+        let mut certificates = certificates::check(&wanted, &secret, needs_former_cas, trusted, observed.now);
+        certificates.check_nats(observed);
+        if request::keeps_down(observed) && !certificates.missing.is_empty() {
             // They come from the Snapshot.
             (certificates.missing, certificates.due) = (Vec::new(), Vec::new());
         }
-        let blocked = upgrade::blocked(seen, &wanted);
-        let mut growths = growth::of(seen, &wanted);
+        let blocked = upgrade::blocked(observed, &wanted);
+        let mut growths = growth::of(observed, &wanted);
         // A quota may have been enough for some of the volumes.
-        let remounts = space::restarts(seen).chain(growths.iter().flat_map(Growth::restarts)).collect();
-        growths.retain(|growth| !seen.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused)));
+        let remounts = space::restarts(observed).chain(growths.iter().flat_map(Growth::restarts)).collect();
+        growths.retain(|growth| {
+            !observed.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused))
+        });
         let mut situation = Self {
-            seen,
-            loss: loss::of(seen, &wanted),
-            recovery: new_cas::next(seen, &wanted, &certificates)
-                .unwrap_or_else(|| Recovery::of(seen, &wanted)),
-            rotation: rotation::next(seen, &wanted),
+            observed,
+            loss: loss::of(observed, &wanted),
+            recovery: new_cas::next(observed, &wanted, &certificates)
+                .unwrap_or_else(|| Recovery::of(observed, &wanted)),
+            rotation: rotation::next(observed, &wanted),
             wanted,
             service,
             exposure,
@@ -158,7 +162,7 @@ impl<'a> Situation<'a> {
             templates_held_back: false,
             conversion: Conversion::Done,
             config_secret: None,
-            replicas: seen.spec.effective_replicas(),
+            replicas: observed.spec.effective_replicas(),
             membership: None,
             member_step: MemberStep::Nothing,
             mode: Mode::Running,
@@ -171,37 +175,38 @@ impl<'a> Situation<'a> {
         situation.sooner(situation.certificates.timer);
         situation.sooner(situation.recovery.timer);
         // Without a Ready pod no handshake is tried.
-        let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
-        situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
+        let attempt = observed.routes.attempt.as_ref().filter(|_| observed.ready() > 0);
+        situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > observed.now));
         if let Err(error) = situation.choose_templates().and_then(|()| situation.hold_until_prepared()) {
-            if seen.followed.is_current() {
+            if observed.followed.is_current() {
                 return Err(vec![error]);
             }
             situation.keep_templates();
         }
-        if seen.data_phase() == DataPhase::Starting
+        if observed.data_phase() == DataPhase::Starting
             && let Some(template) = &mut situation.template
-            && (hibernation::is_stopped(seen) || (template.is_new && rollback::is_rolled_back(template)))
+            && (hibernation::is_stopped(observed) || (template.is_new && rollback::is_rolled_back(template)))
         {
             script::add_hold(&situation.wanted, &mut template.body);
         }
-        situation.outgoing = situation.discovered().and_then(|next| published::former(seen, &next));
+        situation.outgoing = situation.discovered().and_then(|next| published::former(observed, &next));
         situation.check_kubeconfig();
-        situation.sooner(owners::quiet_at(seen));
-        situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
+        situation.sooner(owners::quiet_at(observed));
+        situation.sooner(loss::members_overdue_at(observed).filter(|at| *at > observed.now));
         situation.derive_membership();
         situation.derive_quorum_recovery();
         situation.mode = situation.derive_mode();
         situation.derive_replicas();
         situation.restart = situation.next_restart(Set::ControlPlane);
         situation.etcd_restart = situation.next_restart(Set::Etcd);
-        situation.sooner(defragment::start(seen).filter(|start| *start > seen.now));
+        situation.sooner(defragment::start(observed).filter(|start| *start > observed.now));
         Ok(situation)
     }
 
     /// Whether the spec has changed while pods get no new template.
-    pub(super) fn holds_address(seen: &'a Observed) -> bool {
-        accepted::is_changing(seen) && Self::of(seen).is_ok_and(|situation| situation.templates_held_back)
+    pub(super) fn holds_address(observed: &'a Observed) -> bool {
+        accepted::is_changing(observed)
+            && Self::of(observed).is_ok_and(|situation| situation.templates_held_back)
     }
 
     /// Where the API is reached, if that is known.
@@ -227,14 +232,15 @@ impl<'a> Situation<'a> {
             (spec.api_port(), spec.konnectivity_port())
         };
         let former_addresses = &self.former_addresses;
-        let other_addresses = other_addresses(spec.service_type(), &service.fact, &self.seen.nodes, endpoint);
+        let other_addresses =
+            other_addresses(spec.service_type(), &service.fact, &self.observed.nodes, endpoint);
         let cluster_ips = &service.fact.cluster_ips;
         Some(Discovered { endpoint, cluster_ips, ports, former_addresses, other_addresses })
     }
 
     /// Digest of the credentials for a database of the user.
     pub fn source(&self) -> Option<&str> {
-        self.seen.source.digest()
+        self.observed.source.digest()
     }
 
     /// The record of etcd's members.
@@ -244,13 +250,13 @@ impl<'a> Situation<'a> {
 
     /// The same for restored PVCs, if it differs.
     pub(crate) fn rebound_record(&self) -> Option<Record> {
-        owners::rebound(self.seen, self.record()?)
+        owners::rebound(self.observed, self.record()?)
     }
 
     /// The name of the config Secret that follows from the spec.
     pub(crate) fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
         let more = self.source().unwrap_or_default().to_owned()
-            + &correction::of(self.seen, &self.wanted).unwrap_or_default();
+            + &correction::of(self.observed, &self.wanted).unwrap_or_default();
         let hash =
             objects::config::revision(&self.wanted, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
         Ok(self.wanted.names.config_revision(&hash))
@@ -262,17 +268,17 @@ impl<'a> Situation<'a> {
 
     fn check_kubeconfig(&mut self) {
         let name = self.wanted.names.secret("kubeconfig");
-        let found = self.seen.secret(&name);
+        let found = self.observed.secret(&name);
         let ca = self.wanted.certificate_secret(CertificateType::Ca);
-        let ca = self.seen.secret(&ca).and_then(|ca| ca.fact.certificate.clone());
+        let ca = self.observed.secret(&ca).and_then(|ca| ca.fact.certificate.clone());
         let (Some(endpoint), Some(ca)) = (self.published(), ca) else { return };
-        if self.certificates.distrusted || (found.is_none() && self.seen.ready() == 0) {
+        if self.certificates.distrusted || (found.is_none() && self.observed.ready() == 0) {
             return;
         }
         let server = kubeconfig_server(&self.wanted, endpoint);
-        let state =
-            keys::kubeconfig(self.seen, self.certificates.digest.as_deref(), &server).unwrap_or_else(|| {
-                certificates::check_kubeconfig(&self.wanted, found, &server, &ca, self.seen.now)
+        let state = keys::kubeconfig(self.observed, self.certificates.digest.as_deref(), &server)
+            .unwrap_or_else(|| {
+                certificates::check_kubeconfig(&self.wanted, found, &server, &ca, self.observed.now)
             });
         if let KubeconfigState::UpToDate(timer) = &state {
             self.sooner(*timer);
@@ -284,11 +290,11 @@ impl<'a> Situation<'a> {
         if !self.wanted.runs_etcd() {
             return;
         }
-        let membership = Membership::of(self.seen, &self.wanted);
-        self.sooner(membership.shrinks_at(self.seen, &self.wanted));
+        let membership = Membership::of(self.observed, &self.wanted);
+        self.sooner(membership.shrinks_at(self.observed, &self.wanted));
         self.sooner(membership.timer());
         self.member_step = match membership.next() {
-            MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.seen, &pod)
+            MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.observed, &pod)
                 .map_or(MemberStep::AddLearner(pod), MemberStep::Wait),
             ref step @ (MemberStep::Remove(ref member, _) | MemberStep::MoveLeader(ref member))
                 if membership.disruption(step).is_some_and(|it| self.permit(it).is_err()) =>
@@ -307,30 +313,35 @@ impl<'a> Situation<'a> {
 
     /// Whether the live StatefulSet of the control plane follows the current spec.
     pub(crate) fn control_plane_applied(&self) -> bool {
-        let (Some(live), Some(template)) = (&self.seen.control_plane, &self.template) else { return false };
+        let (Some(live), Some(template)) = (&self.observed.control_plane, &self.template) else {
+            return false;
+        };
         !template.is_new && live.annotation(INPUTS) == template.annotations.get(INPUTS).map(String::as_str)
     }
 
     /// Whether all control plane pods are Ready and have the template that follows from the spec.
     pub(crate) fn is_rolled_out(&self) -> bool {
-        let pods = count(self.seen.pods.len());
-        !self.templates_held_back && pods > 0 && self.updated_replicas() == pods && self.seen.ready() == pods
+        let pods = count(self.observed.pods.len());
+        !self.templates_held_back
+            && pods > 0
+            && self.updated_replicas() == pods
+            && self.observed.ready() == pods
     }
 
     /// How many control plane pods run the current revision.
     pub(crate) fn updated_replicas(&self) -> i32 {
-        let Some(set) = &self.seen.control_plane else { return 0 };
+        let Some(set) = &self.observed.control_plane else { return 0 };
         if !self.control_plane_applied() || !set.fact.current {
             return 0;
         }
-        count(self.seen.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision).count())
+        count(self.observed.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision).count())
     }
 }
 
 /// Former external addresses, the newest first. Certificates stay valid for three of them (H-38).
-fn former_addresses(seen: &Observed, exposure: &Exposure) -> Vec<String> {
-    let mut former = seen.status.former_external_addresses.clone();
-    if let (Exposure::Known(endpoint), Some(known)) = (exposure, &seen.status.external_address)
+fn former_addresses(observed: &Observed, exposure: &Exposure) -> Vec<String> {
+    let mut former = observed.status.former_external_addresses.clone();
+    if let (Exposure::Known(endpoint), Some(known)) = (exposure, &observed.status.external_address)
         && *known != endpoint.host
     {
         former.insert(0, known.clone());

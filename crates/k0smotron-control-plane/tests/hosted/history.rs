@@ -14,19 +14,19 @@ use sha2::{Digest as _, Sha256};
 
 use crate::world::World;
 
-type Seen = Arc<Mutex<BTreeMap<String, BTreeSet<String>>>>;
+type Observations = Arc<Mutex<BTreeMap<String, BTreeSet<String>>>>;
 
 pub struct History {
-    seen: Seen,
+    observed: Observations,
     tasks: Vec<tokio::task::JoinHandle<()>>,
 }
 
 impl History {
     pub fn of(world: &World, cluster: &str) -> Self {
-        let seen = Seen::default();
+        let observed = Observations::default();
         let cas = ["ca", "proxy", "sa", "etcd"].map(|suffix| format!("{cluster}-{suffix}"));
         let tasks = vec![
-            watch(world.api::<Pod>(), &seen, |pod| {
+            watch(world.api::<Pod>(), &observed, |pod| {
                 let revision = pod.labels().get("controller-revision-hash")?;
                 let image = pod.spec.as_ref()?.containers.first()?.image.as_ref()?;
                 let created = pod.creation_timestamp()?.0;
@@ -35,21 +35,21 @@ impl History {
                     format!("{created} {revision} {image} {}", pod.uid()?),
                 ))
             }),
-            watch(world.api::<PersistentVolumeClaim>(), &seen, |pvc| {
+            watch(world.api::<PersistentVolumeClaim>(), &observed, |pvc| {
                 Some((format!("PersistentVolumeClaim {}", pvc.name_any()), pvc.uid()?))
             }),
-            watch(world.api::<Secret>(), &seen, move |secret| {
+            watch(world.api::<Secret>(), &observed, move |secret| {
                 let name = secret.name_any();
                 let content = hex::encode(Sha256::digest(serde_json::to_string(&secret.data).ok()?));
                 cas.contains(&name).then_some((format!("Secret {name}"), content))
             }),
         ];
-        Self { seen, tasks }
+        Self { observed, tasks }
     }
 
     /// By kind and name: the objects, or the contents of a CA.
     pub fn objects(&self) -> BTreeMap<String, BTreeSet<String>> {
-        lock(&self.seen).clone()
+        lock(&self.observed).clone()
     }
 }
 
@@ -63,25 +63,25 @@ impl Drop for History {
 
 fn watch<K>(
     api: Api<K>,
-    seen: &Seen,
+    observed: &Observations,
     describe: impl Fn(&K) -> Option<(String, String)> + Send + 'static,
 ) -> tokio::task::JoinHandle<()>
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
 {
-    let seen = seen.clone();
+    let observed = observed.clone();
     tokio::spawn(async move {
         let mut events = std::pin::pin!(watcher::watcher(api, watcher::Config::default()));
         while let Some(event) = events.next().await {
             if let Ok(Event::Apply(object) | Event::InitApply(object)) = event
                 && let Some((name, what)) = describe(&object)
             {
-                lock(&seen).entry(name).or_default().insert(what);
+                lock(&observed).entry(name).or_default().insert(what);
             }
         }
     })
 }
 
-fn lock(seen: &Seen) -> MutexGuard<'_, BTreeMap<String, BTreeSet<String>>> {
-    seen.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(observed: &Observations) -> MutexGuard<'_, BTreeMap<String, BTreeSet<String>>> {
+    observed.lock().unwrap_or_else(PoisonError::into_inner)
 }

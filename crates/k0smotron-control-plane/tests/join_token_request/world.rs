@@ -107,16 +107,16 @@ impl World {
     }
 
     pub async fn reason(&self, namespace: &str, name: &str, reason: &str) -> Result<()> {
-        let mut seen = Value::Null;
+        let mut observed = Value::Null;
         let found = until(async || {
             let request = self.requests(namespace).get(name).await?;
-            seen = serde_json::to_value(&request.status)?;
-            let mut all = seen["conditions"].as_array().into_iter().flatten();
+            observed = serde_json::to_value(&request.status)?;
+            let mut all = observed["conditions"].as_array().into_iter().flatten();
             Ok(all
                 .any(|one| one["type"] == "JoinTokenSecretCreated" && one["reason"] == reason)
                 .then_some(()))
         });
-        found.await.with_context(|| format!("waiting for {reason}; seen {seen}"))
+        found.await.with_context(|| format!("waiting for {reason}; seen {observed}"))
     }
 
     pub async fn secret(&self, namespace: &str, name: &str) -> Result<Option<Secret>> {

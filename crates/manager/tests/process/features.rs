@@ -464,8 +464,8 @@ async fn p_45_a_field_that_an_older_crd_prunes_is_not_taken_for_a_removed_one() 
     bed.until_paused_is("Cluster", "shop", "NotPaused").await?;
 
     bed.put("Cluster", "shop", json!({"spec": {"version": VERSION}})).await?;
-    let is_seen = |it: &Value| it["status"]["observedGeneration"] == it["metadata"]["generation"];
-    bed.until("Cluster", "shop", "a removal by the user is followed", is_seen).await?;
+    let is_observed = |it: &Value| it["status"]["observedGeneration"] == it["metadata"]["generation"];
+    bed.until("Cluster", "shop", "a removal by the user is followed", is_observed).await?;
     bed.until_paused_is("Cluster", "shop", "NotPaused").await?;
     assert_eq!(bed.forbidden(&account(Bundle::Standalone))?, [""; 0]);
     Ok(())

@@ -184,13 +184,13 @@ async fn pod_becomes_ready(bed: &Bed) -> Result<()> {
 async fn until(bed: &Bed, resource: &str, wanted: impl Fn(&Value) -> bool) -> Result<Value> {
     let (plural, group) = resource.split_once('.').context("no group")?;
     let api = bed.api(&format!("{group}/v1beta2"), "", plural, "default");
-    let seen = std::cell::RefCell::new(Value::Null);
+    let observed = std::cell::RefCell::new(Value::Null);
     let found = eventually(resource, || async {
-        seen.replace(api.get("shop").await?.data);
-        Ok(wanted(&seen.borrow()))
+        observed.replace(api.get("shop").await?.data);
+        Ok(wanted(&observed.borrow()))
     });
-    found.await.with_context(|| seen.borrow().to_string())?;
-    Ok(seen.take())
+    found.await.with_context(|| observed.borrow().to_string())?;
+    Ok(observed.take())
 }
 
 /// The message of a condition, once it has this reason.

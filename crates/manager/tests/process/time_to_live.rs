@@ -97,7 +97,7 @@ async fn h_67_a_cluster_is_deleted_when_its_time_is_over_or_an_event_says_why_no
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn h_67_an_extension_counts_although_the_cache_has_not_seen_it() -> Result<()> {
+async fn h_67_an_extension_counts_although_the_cache_has_not_observed_it() -> Result<()> {
     let bed = Bed::with(Bundle::Standalone).await?;
     bed.namespace(NAMESPACE).await?;
     let (ours, faults, stop) = (bed.hosted(NAMESPACE), FaultHandle::new(), CancellationToken::new());

@@ -213,7 +213,7 @@ fn one_of_two_members_that_may_be_restarting_stays_if_its_version_would_stop_it_
 }
 
 #[test]
-fn a_new_manager_does_not_withdraw_the_leave_of_a_member_that_it_has_never_seen_alive() {
+fn a_new_manager_does_not_withdraw_the_leave_of_a_member_that_it_has_never_observed_alive() {
     let mut facts = healthy(LeaveLevel::L3, 5, 5);
     shown(&mut facts).leases[..2].iter_mut().for_each(|lease| lease.liveness = Liveness::Silent);
     delete(&mut facts, 0);

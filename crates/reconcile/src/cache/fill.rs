@@ -58,7 +58,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
                         self.keep_only(scopes[scope], &keys);
                     }
                     // Who waits for a deletion looks again.
-                    self.0.seen[scope].send_modify(|_| {});
+                    self.0.observed[scope].send_modify(|_| {});
                     unlisted.remove(&scope);
                     if unlisted.is_empty() {
                         self.0.listed.send_replace(Listed::Yes);
@@ -150,9 +150,9 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     fn saw(&self, watch: usize, version: u64) {
-        self.0.seen[watch].send_if_modified(|seen| {
-            let newer = version > *seen;
-            *seen = version.max(*seen);
+        self.0.observed[watch].send_if_modified(|observed| {
+            let newer = version > *observed;
+            *observed = version.max(*observed);
             newer
         });
     }
@@ -219,11 +219,11 @@ mod tests {
         let namespaces = vec!["a".to_owned(), "b".to_owned()];
         let select = Select { resource, namespaces, labels: String::new() };
         let cache = Cache::new(Client::new(unused, "default"), select, nothing);
-        let seen = |namespace: &str| cache.seen(namespace).map(|seen| *seen.borrow());
+        let observed = |namespace: &str| cache.observed(namespace).map(|observed| *observed.borrow());
 
         let secret = json!({"metadata": {"name": "s", "namespace": "b", "resourceVersion": "7"}});
         cache.put(1, serde_json::from_value(secret).unwrap());
 
-        assert_eq!((seen("a"), seen("b"), seen("c")), (Some(0), Some(7), None));
+        assert_eq!((observed("a"), observed("b"), observed("c")), (Some(0), Some(7), None));
     }
 }

@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn p_7_a_lease_expires_when_no_renewal_was_seen_for_its_duration_whatever_time_it_contains() {
+    fn p_7_a_lease_expires_when_no_renewal_was_observed_for_its_duration_whatever_time_it_contains() {
         let start = crate::clock::instant();
         // Renewed in 1970, by the clock of its host.
         let mut me = Candidate::new(options("me"), Some(lease("other", 1, 0)), start);

@@ -63,9 +63,9 @@ async fn run(context: Context, results: Results) {
 }
 
 async fn until(results: &Results, text: &str) -> Result<()> {
-    let seen =
+    let observed =
         eventually(|| async { Ok(results.lock().unwrap().last().is_some_and(|last| last.contains(text))) });
-    seen.await.map_err(|error| error.context(format!("{text:?} is not the last of {results:?}")))
+    observed.await.map_err(|error| error.context(format!("{text:?} is not the last of {results:?}")))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

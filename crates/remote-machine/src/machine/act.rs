@@ -6,7 +6,7 @@ use reconcile::Reconcile;
 
 use super::RemoteMachines;
 use super::access::{access, target};
-use super::deletion::{is_unseen_founder, leave};
+use super::deletion::{is_unobserved_founder, leave};
 use super::force::owner_to_replace;
 use super::observe::{MachineFacts, Observed};
 use super::route::Route;
@@ -192,7 +192,7 @@ pub(super) fn clean_up_job(observed: &Observed) -> CleanUp {
         facts,
         commands: super::pooled::clean_up_commands(observed).cloned(),
         pooled: super::pooled::uses_pool(&observed.remote),
-        must_remove_k0s: is_unseen_founder(observed),
+        must_remove_k0s: is_unobserved_founder(observed),
         leave: leave(observed),
         limit: spec.deadlines().clean_up,
     }

@@ -120,7 +120,7 @@ fn pending_hook(machine: &MachineFacts) -> Option<String> {
 
 /// A first controller that was never seen may have founded a cluster. If its Machine went, the next one would found a
 /// second cluster with the same CA (I-6).
-pub(super) fn is_unseen_founder(observed: &Observed) -> bool {
+pub(super) fn is_unobserved_founder(observed: &Observed) -> bool {
     let Some(machine) = observed.machine.as_ref().filter(|machine| machine.of_control_plane) else {
         return false;
     };
@@ -137,12 +137,12 @@ fn may_give_up(observed: &Observed) -> bool {
             .iter()
             .all(|key| observed.annotation(key).is_none());
     (job_of_go || spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort)
-        && !is_unseen_founder(observed)
+        && !is_unobserved_founder(observed)
 }
 
 /// Ends the deletion although k0s may still run on the host.
 fn leave_k0s(observed: &Observed, why: &str, dirty: bool) -> Step {
-    if !is_unseen_founder(observed) || observed.requested(SKIP_CLEAN_UP) {
+    if !is_unobserved_founder(observed) || observed.requested(SKIP_CLEAN_UP) {
         return remove_finalizer(why, dirty);
     }
     let message = format!(

@@ -116,7 +116,7 @@ impl Pools {
 
 impl Controller for Pools {
     type Kind = PooledRemoteMachine;
-    type Observed = late::Seen;
+    type Observed = late::ObservedHost;
     type Status = PooledRemoteMachineStatus;
     type Action = late::Action;
 
@@ -125,21 +125,24 @@ impl Controller for Pools {
     const SUMMARY: api::kstatus::Summary = api::kstatus::BY_READY;
     const FINALIZER: Option<&'static str> = None;
 
-    async fn observe(&self, reconcile: &Reconcile<PooledRemoteMachine>) -> anyhow::Result<late::Seen> {
+    async fn observe(
+        &self,
+        reconcile: &Reconcile<PooledRemoteMachine>,
+    ) -> anyhow::Result<late::ObservedHost> {
         observe::observe(self, reconcile).await
     }
 
-    fn plan(&self, seen: &late::Seen) -> Plan<PooledRemoteMachineStatus, late::Action> {
-        late::plan(seen)
+    fn plan(&self, observed: &late::ObservedHost) -> Plan<PooledRemoteMachineStatus, late::Action> {
+        late::plan(observed)
     }
 
     async fn act(
         &self,
         reconcile: &Reconcile<PooledRemoteMachine>,
-        seen: &late::Seen,
+        observed: &late::ObservedHost,
         action: &late::Action,
     ) -> anyhow::Result<bool> {
-        late::act(self, &reconcile.key, &seen.pool.host, *action).await
+        late::act(self, &reconcile.key, &observed.pool.host, *action).await
     }
 
     fn forget(&self, key: &Key) {

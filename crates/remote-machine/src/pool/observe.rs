@@ -4,7 +4,7 @@ use api::{PooledRemoteMachine, RemoteMachine};
 use reconcile::Reconcile;
 
 use super::inventory::{HostState, Inventory, is_bound_to, is_reserved_for, is_same_host};
-use super::late::Seen;
+use super::late::ObservedHost;
 use super::{Pools, facts};
 
 /// Everything that a decision looks at.
@@ -39,13 +39,13 @@ impl Observed {
 pub(super) async fn observe(
     controller: &Pools,
     reconcile: &Reconcile<PooledRemoteMachine>,
-) -> anyhow::Result<Seen> {
+) -> anyhow::Result<ObservedHost> {
     let namespace = &reconcile.key.namespace;
     let remotes = reconcile.list_here(&controller.remotes, &[]).await?;
     // Other hosts affect only conditions, so they are never read live.
     let hosts = controller.hosts.list(namespace, &[]);
     let host = &reconcile.object;
-    Ok(Seen {
+    Ok(ObservedHost {
         pool: Observed::of(host, &facts(&hosts), &facts(&remotes)),
         is_used: remotes.iter().any(|it| is_same_host(host, &it.fact)),
         task: controller.tasks.of(&reconcile.key, host.metadata.uid.as_deref().unwrap_or_default()),

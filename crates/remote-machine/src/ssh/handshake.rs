@@ -29,7 +29,7 @@ const FRESH: Duration = Duration::from_secs(30);
 
 pub(super) struct Guard {
     trust: Trust,
-    seen: Arc<Mutex<Option<String>>>,
+    observed: Arc<Mutex<Option<String>>>,
     /// Keeps the login on the jump host for as long as this connection lasts.
     _via: Option<Login>,
 }
@@ -41,7 +41,7 @@ impl client::Handler for Guard {
         let PublicKeyOrCertificate::PublicKey { key, .. } = key else { return Ok(false) };
         let fingerprint = fingerprint(key);
         let accepted = self.trust.accepts(&fingerprint);
-        *self.seen.lock().unwrap_or_else(PoisonError::into_inner) = Some(fingerprint);
+        *self.observed.lock().unwrap_or_else(PoisonError::into_inner) = Some(fingerprint);
         Ok(accepted)
     }
 }
@@ -157,12 +157,12 @@ pub(super) async fn exchange_keys(
     config.keepalive_max = 3;
     config.nodelay = true;
     config.preferred = algorithms::offered(host_keys);
-    let seen = Arc::new(Mutex::new(None));
-    let guard = Guard { trust: trust.clone(), seen: seen.clone(), _via: via };
+    let observed = Arc::new(Mutex::new(None));
+    let guard = Guard { trust: trust.clone(), observed: observed.clone(), _via: via };
     let handshake = client::connect_stream(Arc::new(config), socket, guard);
     let shaken = within(target, "the SSH handshake", handshake).await?;
-    let seen = seen.lock().unwrap_or_else(PoisonError::into_inner).take();
-    match (shaken, seen) {
+    let observed = observed.lock().unwrap_or_else(PoisonError::into_inner).take();
+    match (shaken, observed) {
         (Ok(handle), Some(fingerprint)) => Ok((handle, fingerprint)),
         (_, Some(shown)) if !trust.accepts(&shown) => Err(mismatch(target, trust, &shown)),
         (Err(russh::Error::NoCommonAlgo { kind, ours, .. }), _) => Err(Failure::new(

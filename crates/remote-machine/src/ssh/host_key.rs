@@ -169,23 +169,23 @@ fn names(hosts: &str, address: &str, port: u16) -> bool {
 /// cannot take exponential time.
 fn glob(pattern: &str, text: &str) -> bool {
     let (pattern, text): (Vec<char>, Vec<char>) = (pattern.chars().collect(), text.chars().collect());
-    let (mut at, mut seen) = (0, 0);
+    let (mut at, mut observed) = (0, 0);
     // The place after the last `*` in the pattern, and the place in the text where the rest has to fit.
     let mut star: Option<(usize, usize)> = None;
-    while seen < text.len() {
+    while observed < text.len() {
         match pattern.get(at) {
             Some('*') => {
                 at += 1;
-                star = Some((at, seen));
+                star = Some((at, observed));
             }
-            Some(letter) if *letter == '?' || letter.eq_ignore_ascii_case(&text[seen]) => {
+            Some(letter) if *letter == '?' || letter.eq_ignore_ascii_case(&text[observed]) => {
                 at += 1;
-                seen += 1;
+                observed += 1;
             }
             _ => {
                 let Some((behind, from)) = star else { return false };
                 star = Some((behind, from + 1));
-                (at, seen) = (behind, from + 1);
+                (at, observed) = (behind, from + 1);
             }
         }
     }

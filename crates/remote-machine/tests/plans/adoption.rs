@@ -73,7 +73,7 @@ fn r52_a_host_waits_for_its_control_plane_and_is_not_cleaned_until_then() {
 }
 
 #[test]
-fn r50_a_host_without_address_and_key_is_adopted_unseen_and_never_cleaned() {
+fn r50_a_host_without_address_and_key_is_adopted_unobserved_and_never_cleaned() {
     let observed = hand_made(json!({"remote": {"spec": {"address": null}}}));
     assert_eq!(decide(&observed), Step::Adoption(Adoption::SetAddress("::1".into(), 2222)));
     let mut changes = annotated(FOUND, &json!("null"));

@@ -80,7 +80,7 @@ fn a_bootstrap_that_cannot_go_on_is_not_shown_as_running() {
 }
 
 #[test]
-fn i31_the_host_of_an_unseen_first_controller_of_a_restore_must_be_cleaned() {
+fn i31_the_host_of_an_unobserved_first_controller_of_a_restore_must_be_cleaned() {
     let skipping = |annotations| {
         let mut observed = deleting(
             json!({"machine": {"ofControlPlane": true, "deleting": true, "annotations": annotations}}),

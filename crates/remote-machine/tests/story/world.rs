@@ -203,13 +203,16 @@ impl World {
     pub async fn wait_for(&self, name: &str, type_: &str, status: &str, reason: &str) -> String {
         let end = Instant::now() + Duration::from_mins(1);
         loop {
-            let seen = self.condition(name, type_).await;
-            if let Some((is, why, message)) = &seen
+            let observed = self.condition(name, type_).await;
+            if let Some((is, why, message)) = &observed
                 && (is.as_str(), why.as_str()) == (status, reason)
             {
                 return message.clone();
             }
-            assert!(Instant::now() < end, "waited for {type_}={status}/{reason} of {name}, it is {seen:?}");
+            assert!(
+                Instant::now() < end,
+                "waited for {type_}={status}/{reason} of {name}, it is {observed:?}"
+            );
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }

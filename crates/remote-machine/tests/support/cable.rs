@@ -20,13 +20,13 @@ impl Cable {
     pub async fn to(port: u16) -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let here = listener.local_addr().unwrap().port();
-        let (plugged, seen) = watch::channel(true);
+        let (plugged, observed) = watch::channel(true);
         let sent = Arc::new(AtomicU64::new(0));
         let counter = sent.clone();
         tokio::spawn(async move {
             while let Ok((near, _)) = listener.accept().await {
-                let (mut seen, counter) = (seen.clone(), counter.clone());
-                if !*seen.borrow_and_update() {
+                let (mut observed, counter) = (observed.clone(), counter.clone());
+                if !*observed.borrow_and_update() {
                     continue;
                 }
                 tokio::spawn(async move {
@@ -46,7 +46,7 @@ impl Cable {
                     tokio::select! {
                         () = there => {}
                         _ = back => {}
-                        _ = seen.wait_for(|plugged| !*plugged) => {}
+                        _ = observed.wait_for(|plugged| !*plugged) => {}
                     }
                 });
             }

@@ -12,11 +12,11 @@ use crate::preflight::{Code, Entry, Inventory, Key};
 const CHOOSE_A_TIME: &str = "go back at a time when a restart suits you";
 const REPLACE: &str = "move its workloads to another cluster, and delete this one";
 
-pub(super) fn cluster(seen: &Inventory, cluster: &Value, entry: &mut Entry) {
-    if is_deleting(cluster) || !check_hosting(seen, cluster, Code::HostingKubeconfig, entry) {
+pub(super) fn cluster(observed: &Inventory, cluster: &Value, entry: &mut Entry) {
+    if is_deleting(cluster) || !check_hosting(observed, cluster, Code::HostingKubeconfig, entry) {
         return;
     }
-    let Some(hosted) = Hosted::of(seen, cluster, entry) else { return };
+    let Some(hosted) = Hosted::of(observed, cluster, entry) else { return };
     remove_annotations(cluster, entry);
     fill_from(&hosted, cluster, entry);
     if hosted.control_plane.is_null() || (hosted.etcd.is_null() && hosted.spec.backend() == Backend::Members)
@@ -60,11 +60,11 @@ fn has_reason(cluster: &Value, reason: &str) -> bool {
 }
 
 /// Any edit of this spec makes Go restart the pods, so it gets only what its Cluster lacks too.
-pub(super) fn control_plane(seen: &Inventory, object: &Value, entry: &mut Entry) {
+pub(super) fn control_plane(observed: &Inventory, object: &Value, entry: &mut Entry) {
     remove_annotations(object, entry);
-    let cluster = seen.get(&Key::beside(object, "Cluster", owner(object, "Cluster").unwrap_or_default()));
+    let cluster = observed.get(&Key::beside(object, "Cluster", owner(object, "Cluster").unwrap_or_default()));
     if cluster.is_object()
-        && let Some(hosted) = Hosted::of(seen, &cluster, entry)
+        && let Some(hosted) = Hosted::of(observed, &cluster, entry)
     {
         fill_from(&hosted, object, entry);
     }

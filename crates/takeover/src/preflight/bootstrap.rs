@@ -36,16 +36,16 @@ fn source<'a>(object: &Value, file: &'a File) -> Option<(Key, &'a str)> {
     Some((Key::beside(object, kind, &it.name), &it.key))
 }
 
-pub(super) fn needed(seen: &Inventory) -> Vec<Key> {
+pub(super) fn needed(observed: &Inventory) -> Vec<Key> {
     let mut all = Vec::new();
-    for object in PLACES.iter().flat_map(|it| seen.all(it.0)) {
+    for object in PLACES.iter().flat_map(|it| observed.all(it.0)) {
         let files = written(&object).map_or_default(|it| it.1.files);
         all.extend(files.iter().filter_map(|file| Some(source(&object, file)?.0)));
     }
     all
 }
 
-pub(super) fn check(seen: &Inventory, object: &Value, entry: &mut Entry) {
+pub(super) fn check(observed: &Inventory, object: &Value, entry: &mut Entry) {
     let Some((path, spec)) = written(object) else { return };
     let host = spec.host();
     for field in crate::args::relying_on_shell(host) {
@@ -79,7 +79,7 @@ pub(super) fn check(seen: &Inventory, object: &Value, entry: &mut Entry) {
     for (index, file) in host.files.iter().enumerate() {
         let field = format!("files[{index}]");
         if source(object, file)
-            .is_some_and(|(source, key)| seen.get(&source)["keys"][key]["isTemplate"] == true)
+            .is_some_and(|(source, key)| observed.get(&source)["keys"][key]["isTemplate"] == true)
         {
             add(
                 field,

@@ -28,15 +28,15 @@ pub(crate) struct Hosted<'a> {
 }
 
 impl<'a> Hosted<'a> {
-    pub fn of(seen: &Inventory, cluster: &'a Value, entry: &mut Entry) -> Option<Self> {
+    pub fn of(observed: &Inventory, cluster: &'a Value, entry: &mut Entry) -> Option<Self> {
         let spec = go::without_additions(&entry.decode(&cluster["spec"])?, namespace(cluster), name(cluster));
-        let [control_plane, mut etcd] = set_keys(cluster).map(|key| seen.get(&key));
+        let [control_plane, mut etcd] = set_keys(cluster).map(|key| observed.get(&key));
         // It may be the control plane of a cluster whose name ends in `-etcd`.
         if owner(&etcd, "Cluster").is_some_and(|it| it != name(cluster)) {
             etcd.take();
         }
         let has_local_source_in_secret =
-            data_source(cluster).is_some_and(|it| seen.get(&it)["keys"][SOURCE_KEY]["isLocal"] == true);
+            data_source(cluster).is_some_and(|it| observed.get(&it)["keys"][SOURCE_KEY]["isLocal"] == true);
         Some(Self { cluster, spec, control_plane, etcd, has_local_source_in_secret })
     }
 
@@ -67,16 +67,21 @@ fn shape(set: &Value) -> Option<Set> {
 }
 
 /// Whether the objects in the hosting cluster were read. Otherwise it adds a finding.
-pub(crate) fn check_hosting(seen: &Inventory, cluster: &Value, unreachable: Code, entry: &mut Entry) -> bool {
+pub(crate) fn check_hosting(
+    observed: &Inventory,
+    cluster: &Value,
+    unreachable: Code,
+    entry: &mut Entry,
+) -> bool {
     let Some((secret, _)) = kubeconfig(cluster) else { return true };
-    match seen.hosting_problems.get(&entry.object) {
-        _ if !seen.has(&secret) => entry.add(
+    match observed.hosting_problems.get(&entry.object) {
+        _ if !observed.has(&secret) => entry.add(
             Code::HostingKubeconfig,
             format!("{secret} does not exist"),
             "create it with the hosting cluster's kubeconfig",
         ),
-        _ if hosting_secret(seen, cluster).is_none() => {
-            let found = seen.get(&secret);
+        _ if hosting_secret(observed, cluster).is_none() => {
+            let found = observed.get(&secret);
             let guests: Vec<_> = annotation(&found, GRANT).into_iter().chain([namespace(cluster)]).collect();
             let grant = format!("{GRANT}={}", guests.join(","));
             entry.add(
@@ -105,9 +110,9 @@ pub(crate) fn check_hosting(seen: &Inventory, cluster: &Value, unreachable: Code
     false
 }
 
-pub(super) fn check_cas(seen: &Inventory, cas: impl IntoIterator<Item = Key>, entry: &mut Entry) {
+pub(super) fn check_cas(observed: &Inventory, cas: impl IntoIterator<Item = Key>, entry: &mut Entry) {
     for key in cas {
-        let secret = seen.get(&key);
+        let secret = observed.get(&key);
         if let Some(lacking) = ["tls.crt", "tls.key"].iter().find(|it| secret["keys"][it].is_null()) {
             let problem =
                 if secret.is_null() { "does not exist".to_owned() } else { format!("has no {lacking}") };
@@ -120,20 +125,20 @@ pub(super) fn check_cas(seen: &Inventory, cas: impl IntoIterator<Item = Key>, en
     }
 }
 
-pub(super) fn entry(seen: &Inventory, cluster: &Value) -> Entry {
+pub(super) fn entry(observed: &Inventory, cluster: &Value) -> Entry {
     let mut entry = Entry::of(cluster);
     if is_deleting(cluster) {
         return Entry { summary: "is being deleted".to_owned(), ..entry };
     }
-    let Some(hosted) = Hosted::of(seen, cluster, &mut entry) else { return entry };
-    let is_read = check_hosting(seen, cluster, Code::NotChecked, &mut entry);
+    let Some(hosted) = Hosted::of(observed, cluster, &mut entry) else { return entry };
+    let is_read = check_hosting(observed, cluster, Code::NotChecked, &mut entry);
     // Go writes no observed generation.
     let is_known = hosted.control_plane.is_object() || cluster["status"]["observedGeneration"].is_number();
     if is_read && is_known && hosted.sets().all(is_converted) {
         return Entry { summary: "has no pods from Go".to_owned(), ..entry };
     }
     check_spec(&hosted, &mut entry);
-    if let Some(secret) = data_source(cluster).filter(|it| seen.get(it)["keys"][SOURCE_KEY].is_null()) {
+    if let Some(secret) = data_source(cluster).filter(|it| observed.get(it)["keys"][SOURCE_KEY].is_null()) {
         let message = format!("the management cluster has no {secret} with the key {SOURCE_KEY}");
         entry.add(Code::InvalidSpec, message, "create it there, even if the pods run in a hosting cluster");
     }
@@ -155,17 +160,17 @@ pub(super) fn entry(seen: &Inventory, cluster: &Value) -> Entry {
             entry.summary =
                 format!("keeps its CAs, kubeconfig, volumes and the pods of {}", kept.join(" and "));
             if !is_converted(&hosted.control_plane) {
-                let config = seen.get(&start_config(cluster));
+                let config = observed.get(&start_config(cluster));
                 entry.quote(
                     Code::UnknownShape,
                     go::other_database(&hosted.spec, name(cluster), &config["data"]),
                 );
             }
-            warnings::add(seen, &hosted, &mut entry);
+            warnings::add(observed, &hosted, &mut entry);
         }
     }
     if hosted.control_plane.is_object() {
-        check_cas(seen, cas(cluster, &hosted.spec), &mut entry);
+        check_cas(observed, cas(cluster, &hosted.spec), &mut entry);
     }
     entry
 }
@@ -198,21 +203,21 @@ fn check_spec(Hosted { cluster, spec, .. }: &Hosted<'_>, entry: &mut Entry) {
 }
 
 /// A K0smotronControlPlane. Its spec is judged in its `k0smotron.io` Cluster, so both must agree.
-pub(super) fn control_plane(seen: &Inventory, object: &Value) -> Entry {
+pub(super) fn control_plane(observed: &Inventory, object: &Value) -> Entry {
     let (mut entry, cluster) = (Entry::of(object), owner(object, "Cluster").unwrap_or_default());
     let Some(mut wanted) = entry.decode::<HostedControlPlaneSpec>(&object["spec"]) else { return entry };
-    let hosted = seen.get(&Key::beside(object, "Cluster", cluster));
+    let hosted = observed.get(&Key::beside(object, "Cluster", cluster));
     let Ok(stored) = HostedControlPlaneSpec::deserialize(&hosted["spec"]) else {
         entry.quote(Code::InvalidSpec, wanted.errors());
         return entry;
     };
     if is_deleting(object)
-        || seen.lacks_v1beta2("cluster.x-k8s.io")
+        || observed.lacks_v1beta2("cluster.x-k8s.io")
         || hosted["status"]["template"].is_object()
     {
         return entry;
     }
-    let network = seen.get(&Key::beside(object, CAPI_CLUSTER, cluster))["spec"]["clusterNetwork"].take();
+    let network = observed.get(&Key::beside(object, CAPI_CLUSTER, cluster))["spec"]["clusterNetwork"].take();
     if let Ok(network) = serde_json::from_value(network)
         && let Some(merged) = k0s::with_network(&wanted.k0s_config.clone().unwrap_or_default(), &network)
     {
@@ -226,7 +231,7 @@ pub(super) fn control_plane(seen: &Inventory, object: &Value) -> Entry {
     entry
 }
 
-pub(super) fn token_request(seen: &Inventory, request: &Value) -> Entry {
+pub(super) fn token_request(observed: &Inventory, request: &Value) -> Entry {
     let (mut entry, guest) = (Entry::of(request), namespace(request));
     let Some(spec) = entry.decode::<JoinTokenRequestSpec>(&request["spec"]) else { return entry };
     // A token that was issued stays, whatever the manager thinks of its request.
@@ -235,9 +240,9 @@ pub(super) fn token_request(seen: &Inventory, request: &Value) -> Entry {
     entry.quote(unless_issued(Code::InvalidSpec), spec.errors());
     let other =
         annotation(request, api::conversion::CLUSTER_NAMESPACE).filter(|it| !["", guest].contains(it));
-    if let Some(other) = other.filter(|_| !seen.grants_are_off) {
+    if let Some(other) = other.filter(|_| !observed.grants_are_off) {
         let key = Key::new("Cluster", other, text(&request["spec"]["clusterName"]));
-        if !HostedControlPlaneSpec::deserialize(&seen.get(&key)["spec"])
+        if !HostedControlPlaneSpec::deserialize(&observed.get(&key)["spec"])
             .is_ok_and(|it| it.grants_tokens_to(guest))
         {
             entry.add(

@@ -35,8 +35,8 @@ impl Manager {
         Some(Self { deployment: deployment.clone(), container: container.clone(), version })
     }
 
-    pub fn all(seen: &Inventory) -> Vec<Self> {
-        seen.all("Deployment").filter_map(|it| Self::of(&it)).collect()
+    pub fn all(observed: &Inventory) -> Vec<Self> {
+        observed.all("Deployment").filter_map(|it| Self::of(&it)).collect()
     }
 
     pub fn is_ours(&self) -> bool {
@@ -95,8 +95,8 @@ impl Manager {
     }
 }
 
-pub(super) fn is_switched(seen: &Inventory) -> bool {
-    let managers = Manager::all(seen);
+pub(super) fn is_switched(observed: &Inventory) -> bool {
+    let managers = Manager::all(observed);
     managers.iter().any(Manager::is_ours) && managers.iter().all(|it| it.is_ours() || !it.runs())
 }
 
@@ -105,9 +105,9 @@ fn minor(version: &str) -> Option<(u32, u32)> {
     Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
 }
 
-pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
-    let managers = Manager::all(seen);
-    let mut entries = vec![management_cluster(seen, &managers)];
+pub(super) fn entries(observed: &Inventory) -> Vec<Entry> {
+    let managers = Manager::all(observed);
+    let mut entries = vec![management_cluster(observed, &managers)];
     for manager in &managers {
         let mut entry = Entry::of(&manager.deployment);
         entry.summary = format!("has the image {}", text(&manager.container["image"]));
@@ -119,22 +119,22 @@ pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
     entries
 }
 
-fn management_cluster(seen: &Inventory, managers: &[Manager]) -> Entry {
+fn management_cluster(observed: &Inventory, managers: &[Manager]) -> Entry {
     let mut entry = Entry::new(Key::new("Installation", "", "k0smotron"));
-    if minor(&seen.kubernetes).is_some_and(|it| it < (1, 30)) {
-        let message = format!("Kubernetes {} rejects the new CRDs", seen.kubernetes);
+    if minor(&observed.kubernetes).is_some_and(|it| it < (1, 30)) {
+        let message = format!("Kubernetes {} rejects the new CRDs", observed.kubernetes);
         entry.add(Code::KubernetesTooOld, message, "upgrade the management cluster to 1.30 or newer");
     }
     let is_standalone = !managers.is_empty()
         && managers.iter().all(|it| it.flag("--enable-controller") == Some("standalone"));
-    if seen.lacks_v1beta2("cluster.x-k8s.io") && !is_standalone {
+    if observed.lacks_v1beta2("cluster.x-k8s.io") && !is_standalone {
         entry.add(
             Code::ClusterApiTooOld,
             "Cluster API does not serve v1beta2",
             "upgrade it to 1.11 or newer",
         );
     }
-    if seen.lacks_v1beta2("k0smotron.io") || managers.iter().any(|it| it.version == Some((1, 10))) {
+    if observed.lacks_v1beta2("k0smotron.io") || managers.iter().any(|it| it.version == Some((1, 10))) {
         entry.add(
             Code::NoWayBackToV1,
             "objects will be stored as v1beta2, so the way back leads only to 2.1",

@@ -19,8 +19,8 @@ use crate::machines as go;
 /// Every cluster restarts for its certificates within a year. That is worth a warning only this many days ahead.
 const SOON_DAYS: i64 = 60;
 
-pub(super) fn is_soon(seen: &Inventory, time: Timestamp) -> bool {
-    time.duration_since(seen.now).as_hours() < 24 * SOON_DAYS
+pub(super) fn is_soon(observed: &Inventory, time: Timestamp) -> bool {
+    time.duration_since(observed.now).as_hours() < 24 * SOON_DAYS
 }
 
 fn cas(control_plane: &Value) -> Vec<Key> {
@@ -42,8 +42,8 @@ pub(super) fn needed(control_plane: &Value) -> Vec<Key> {
 }
 
 /// `None` without a tunnel.
-pub(crate) fn has_go_tunnel(seen: &Inventory, control_plane: &Value) -> Option<bool> {
-    let secret = seen.get(&tunnel_secret(control_plane)?);
+pub(crate) fn has_go_tunnel(observed: &Inventory, control_plane: &Value) -> Option<bool> {
+    let secret = observed.get(&tunnel_secret(control_plane)?);
     secret.is_object().then(|| crate::tunnel::is_of_go(members(&secret["keys"]).map(|it| it.0)))
 }
 
@@ -74,10 +74,10 @@ fn validated<T: Validate + DeserializeOwned>(object: &Value, part: &Value) -> En
     entry
 }
 
-pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
-    let is_switched = is_switched(seen);
+pub(super) fn entries(observed: &Inventory) -> Vec<Entry> {
+    let is_switched = is_switched(observed);
     let (mut entries, mut controllers) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
-    for machine in seen.all("Machine") {
+    for machine in observed.all("Machine") {
         if let Some(owner) = owner(&machine, "K0sControlPlane") {
             controllers
                 .entry(Key::beside(&machine, "K0sControlPlane", owner))
@@ -87,28 +87,28 @@ pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
             entries.push(worker(&machine));
         }
     }
-    for object in seen.all("K0sControlPlane").filter(|it| !is_deleting(it)) {
+    for object in observed.all("K0sControlPlane").filter(|it| !is_deleting(it)) {
         let machines: Vec<_> =
-            controllers.get(&Key::of(&object)).into_iter().flatten().map(|it| seen.get(it)).collect();
-        entries.push(control_plane(seen, &object, &machines));
+            controllers.get(&Key::of(&object)).into_iter().flatten().map(|it| observed.get(it)).collect();
+        entries.push(control_plane(observed, &object, &machines));
     }
-    for config in seen.all("K0sWorkerConfig").chain(seen.all("K0sControllerConfig")) {
+    for config in observed.all("K0sWorkerConfig").chain(observed.all("K0sControllerConfig")) {
         let mut entry = match text(&config["kind"]) {
             _ if is_used_up(&config) => Entry::of(&config),
             "K0sWorkerConfig" => validated::<K0sWorkerConfigSpec>(&config, &config["spec"]),
             _ => validated::<K0sControllerConfigSpec>(&config, &config["spec"]),
         };
-        bootstrap::check(seen, &config, &mut entry);
+        bootstrap::check(observed, &config, &mut entry);
         entries.push(entry);
     }
-    for remote in seen.all("RemoteMachine") {
+    for remote in observed.all("RemoteMachine") {
         let mut entry = validated::<RemoteMachineSpec>(&remote, &remote["spec"]);
         if !is_switched {
             check_host(&remote, &mut entry);
         }
         entries.push(entry);
     }
-    entries.extend(seen.all("PooledRemoteMachine").map(|it| validated::<PooledRemoteMachine>(&it, &it)));
+    entries.extend(observed.all("PooledRemoteMachine").map(|it| validated::<PooledRemoteMachine>(&it, &it)));
     entries
 }
 
@@ -138,7 +138,7 @@ fn worker(machine: &Value) -> Entry {
     entry
 }
 
-fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry {
+fn control_plane(observed: &Inventory, object: &Value, machines: &[Value]) -> Entry {
     let mut entry = Entry::of(object);
     let Some(control_plane) = entry.decode::<K0sControlPlane>(object) else { return entry };
     entry.summary = format!("keeps its CAs, kubeconfig and Machines ({})", machines.len());
@@ -147,8 +147,8 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
     if control_plane.spec.infrastructure_ref().is_some_and(|it| it.0.kind == "RemoteMachineTemplate") {
         entry.quote(Code::InvalidSpec, config.error_on_remote_machine("spec.k0sConfigSpec"));
     }
-    bootstrap::check(seen, object, &mut entry);
-    if has_go_tunnel(seen, object) == Some(true) {
+    bootstrap::check(observed, object, &mut entry);
+    if has_go_tunnel(observed, object) == Some(true) {
         entry.add(
             Code::KeptTunnel,
             "Go's tunnel is kept, and its settings can no longer change",
@@ -156,7 +156,7 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
         );
     }
     if !machines.is_empty() {
-        check_cas(seen, cas(object), &mut entry);
+        check_cas(observed, cas(object), &mut entry);
     }
     let awaits_adoption = |machine: &Value| {
         machine["spec"]["bootstrap"]["configRef"].is_null()
@@ -193,7 +193,7 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
         );
     }
     let due = machines.iter().filter_map(|it| Some((restart(it)?, name(it)))).min();
-    if let Some((due, machine)) = due.filter(|it| is_soon(seen, it.0)) {
+    if let Some((due, machine)) = due.filter(|it| is_soon(observed, it.0)) {
         entry.add(
             Code::CertificateRestart,
             format!("a restart of Machine {machine} to renew certificates is due on {}", date(due)),

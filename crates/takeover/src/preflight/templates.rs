@@ -14,14 +14,15 @@ use super::{CAPI_CLUSTER, Code, Entry, Inventory, Key, bootstrap};
 pub const WITHOUT_CONVERSION: [&str; 3] =
     ["K0sWorkerConfigTemplate", "K0sControlPlaneTemplate", "K0smotronControlPlaneTemplate"];
 
-pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
-    let all = WITHOUT_CONVERSION.into_iter().chain(["RemoteMachineTemplate"]).flat_map(|kind| seen.all(kind));
+pub(super) fn entries(observed: &Inventory) -> Vec<Entry> {
+    let all =
+        WITHOUT_CONVERSION.into_iter().chain(["RemoteMachineTemplate"]).flat_map(|kind| observed.all(kind));
     all.map(|template| {
         let mut entry = Entry::of(&template);
         // Not a block: the template may be unused, or be completed by the patches of a class.
         entry.quote(Code::InvalidTemplate, errors(&template));
-        bootstrap::check(seen, &template, &mut entry);
-        check_hidden_fields(seen, &template, &mut entry);
+        bootstrap::check(observed, &template, &mut entry);
+        check_hidden_fields(observed, &template, &mut entry);
         entry
     })
     .collect()
@@ -41,19 +42,19 @@ fn errors(template: &Value) -> Vec<String> {
     all
 }
 
-fn check_hidden_fields(seen: &Inventory, template: &Value, entry: &mut Entry) {
+fn check_hidden_fields(observed: &Inventory, template: &Value, entry: &mut Entry) {
     let fields =
-        seen.former_specs.get(&entry.object).map_or_default(|it| hidden(it, &template["spec"], "spec"));
+        observed.former_specs.get(&entry.object).map_or_default(|it| hidden(it, &template["spec"], "spec"));
     if fields.is_empty() {
         return;
     }
     let message =
         format!("it is stored as v1beta1, and Go ignores {}, which will take effect", fields.join(", "));
     let remedy = "run `kubectl replace` with a v1beta2 manifest that has these fields only if you want them";
-    let clusters = clusters_using(seen, template);
+    let clusters = clusters_using(observed, template);
     if !clusters.is_empty() {
         entry.add(Code::TemplateRollsClusters, format!("{message} and roll {}", clusters.join(", ")), remedy);
-    } else if classes_using(seen, template, "v1beta1").is_empty() {
+    } else if classes_using(observed, template, "v1beta1").is_empty() {
         entry.add(Code::Difference, message, remedy);
     }
 }
@@ -82,17 +83,17 @@ fn hidden(converted: &Value, served: &Value, path: &str) -> Vec<String> {
 }
 
 /// Cluster API reads a template in the version that the class names.
-pub(crate) fn classes_using(seen: &Inventory, template: &Value, version: &str) -> Vec<Key> {
-    let classes = seen.all("ClusterClass").filter(|it| namespace(it) == namespace(template));
+pub(crate) fn classes_using(observed: &Inventory, template: &Value, version: &str) -> Vec<Key> {
+    let classes = observed.all("ClusterClass").filter(|it| namespace(it) == namespace(template));
     classes.filter(|it| refers_to(&it["spec"], template, version)).map(|it| Key::of(&it)).collect()
 }
 
-fn clusters_using(seen: &Inventory, template: &Value) -> Vec<String> {
-    let classes = classes_using(seen, template, "v1beta2");
+fn clusters_using(observed: &Inventory, template: &Value) -> Vec<String> {
+    let classes = classes_using(observed, template, "v1beta2");
     if classes.is_empty() {
         return Vec::new();
     }
-    let clusters = seen.all(CAPI_CLUSTER).filter(|cluster| {
+    let clusters = observed.all(CAPI_CLUSTER).filter(|cluster| {
         let class = &cluster["spec"]["topology"]["classRef"];
         classes.contains(&Key::new(
             "ClusterClass",

@@ -40,7 +40,7 @@ pub const EXAMPLES: &[Example] = &[
                 json!({"holderIdentity": "pod_0a", "renewTime": NOW, "leaseDurationSeconds": 15}),
             );
         },
-        |w| w.seen.now += jiff::SignedDuration::from_secs(15),
+        |w| w.observed.now += jiff::SignedDuration::from_secs(15),
     ),
     (
         Code::UnsupportedByGo,
@@ -136,7 +136,7 @@ fn t34_a_kept_cluster_needs_no_edit_and_the_others_need_theirs_once() {
     world.annotate("Cluster/c", "k0smotron.io/hosted-as", "uid");
     let reference = json!({"apiGroup": "g.test", "kind": "Template", "name": "next"});
     world.set("K0sControlPlane/m", "spec.machineTemplate.spec.infrastructureRef", reference);
-    world.seen.template_versions.insert("Template".into(), "v1".into());
+    world.observed.template_versions.insert("Template".into(), "v1".into());
     world.merge("Secret/key", json!({"metadata": {"finalizers": ["other", KEY_IN_USE]}, "data": {}}));
     for edit in edits(&world) {
         world.merge(&format!("{}/{}", edit.object.kind, edit.object.name), edit.patch);

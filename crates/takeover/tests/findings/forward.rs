@@ -20,7 +20,7 @@ fn stop(world: &mut World) {
 
 fn hosting_fails(world: &mut World, problem: fn(String) -> HostingProblem) {
     world.host_elsewhere("n");
-    world.seen.hosting_problems.insert(Key::new("Cluster", "n", "c"), problem("why".to_owned()));
+    world.observed.hosting_problems.insert(Key::new("Cluster", "n", "c"), problem("why".to_owned()));
 }
 
 fn start_pod(world: &mut World, at: &str) {
@@ -34,8 +34,8 @@ pub const EXAMPLES: &[Example] = &[
     (Code::NoWayBackToV1, |w| w.manager("v1.10.9@sha256:0a", &["--leader-elect"]), upgrade),
     (
         Code::KubernetesTooOld,
-        |w| w.seen.kubernetes = "v1.29.8-eks-1".into(),
-        |w| w.seen.kubernetes = "v1.30.0+k0s".into(),
+        |w| w.observed.kubernetes = "v1.29.8-eks-1".into(),
+        |w| w.observed.kubernetes = "v1.30.0+k0s".into(),
     ),
     (
         Code::ClusterApiTooOld,
@@ -87,19 +87,19 @@ pub const EXAMPLES: &[Example] = &[
     (
         Code::HostingKubeconfig,
         |w| hosting_fails(w, HostingProblem::Refused),
-        |w| w.seen.hosting_problems.clear(),
+        |w| w.observed.hosting_problems.clear(),
     ),
     (
         Code::NotChecked,
         |w| hosting_fails(w, HostingProblem::Unreachable),
-        |w| w.seen.hosting_problems.clear(),
+        |w| w.observed.hosting_problems.clear(),
     ),
     (
         Code::MissingGrant,
         |w| w.host_elsewhere("other"),
         |w| w.annotate("Secret/hosting", "k0smotron.io/allow-use-from", "a, n"),
     ),
-    (Code::MissingGrant, |w| w.host_elsewhere("other"), |w| w.seen.grants_are_off = true),
+    (Code::MissingGrant, |w| w.host_elsewhere("other"), |w| w.observed.grants_are_off = true),
     (
         Code::MissingGrant,
         |w| {

@@ -11,7 +11,7 @@ pub const NOW: &str = "2027-01-01T00:00:00Z";
 
 #[derive(Clone, Default)]
 pub struct World {
-    pub seen: Inventory,
+    pub observed: Inventory,
     /// By kind and name.
     objects: BTreeMap<String, Value>,
 }
@@ -23,7 +23,7 @@ pub fn owned_by(kind: &str, name: &str) -> Value {
 impl World {
     pub fn under_go() -> Self {
         let mut world = Self::default();
-        world.seen.now = NOW.parse().unwrap();
+        world.observed.now = NOW.parse().unwrap();
         world.manager("v2.1.0", &["--leader-elect"]);
         world.host(json!({}));
         let template = json!({"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "RemoteMachineTemplate", "name": "t"});
@@ -79,17 +79,17 @@ impl World {
     }
 
     pub fn inventory(&self) -> Inventory {
-        let mut seen = self.seen.clone();
+        let mut observed = self.observed.clone();
         for object in self.objects.values() {
             if let Some(data) = object["data"].as_object() {
                 let data: Vec<_> =
                     data.iter().map(|(key, it)| (&**key, it.as_str().unwrap().as_bytes())).collect();
-                seen.add_data(object, &data, object["expires"].as_str().map(|it| it.parse().unwrap()));
+                observed.add_data(object, &data, object["expires"].as_str().map(|it| it.parse().unwrap()));
             } else {
-                seen.add(object.clone());
+                observed.add(object.clone());
             }
         }
-        seen
+        observed
     }
 
     /// Creates the object if necessary.
@@ -169,7 +169,7 @@ impl World {
     }
 
     pub fn serve(&mut self, group: &str, version: &str) {
-        self.seen.groups.insert(group.to_owned(), vec![version.to_owned()]);
+        self.observed.groups.insert(group.to_owned(), vec![version.to_owned()]);
     }
 
     pub fn worker(&mut self, spec: Value) {
@@ -185,7 +185,7 @@ impl World {
         former["apiVersion"] = "bootstrap.cluster.x-k8s.io/v1beta1".into();
         former["spec"]["template"]["spec"]["preStartCommands"] = json!(["true"]);
         let mut converted = takeover::preflight::to_v1beta2(former).unwrap();
-        self.seen.former_specs.insert(Key::of(&converted), converted["spec"].take());
+        self.observed.former_specs.insert(Key::of(&converted), converted["spec"].take());
         self.class("v1beta2");
     }
 

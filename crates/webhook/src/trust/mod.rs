@@ -42,7 +42,7 @@ pub struct OwnCertificate {
     pub lifetime: Duration,
 }
 
-enum Seen {
+enum Change {
     Secret(Option<Box<Secret>>),
     Target(usize, Option<Target>),
 }
@@ -76,10 +76,10 @@ pub async fn keep(client: Client, service: Service, own: OwnCertificate, served:
     let mut watches = stream::select_all(apis.iter().enumerate().map(|(index, (api, name))| {
         let service = service.clone();
         watch_one(api.clone(), name)
-            .map(move |it| Seen::Target(index, it.map(|it| Target::of(&it, &service))))
+            .map(move |it| Change::Target(index, it.map(|it| Target::of(&it, &service))))
             .boxed()
     }));
-    watches.push(watch_one(secrets.clone(), &own.secret).map(|it| Seen::Secret(it.map(Box::new))).boxed());
+    watches.push(watch_one(secrets.clone(), &own.secret).map(|it| Change::Secret(it.map(Box::new))).boxed());
     let mut keeper = Keeper {
         service,
         own,
@@ -94,8 +94,10 @@ pub async fn keep(client: Client, service: Service, own: OwnCertificate, served:
     let (mut has_read_secret, mut wait) = (false, LONGEST_WAIT);
     loop {
         match tokio::time::timeout(wait, watches.next()).await {
-            Ok(Some(Seen::Secret(secret))) => (keeper.secret, has_read_secret) = (secret.map(|it| *it), true),
-            Ok(Some(Seen::Target(index, target))) => drop(keeper.targets.insert(index, target)),
+            Ok(Some(Change::Secret(secret))) => {
+                (keeper.secret, has_read_secret) = (secret.map(|it| *it), true)
+            }
+            Ok(Some(Change::Target(index, target))) => drop(keeper.targets.insert(index, target)),
             Ok(None) => return,
             Err(_) => {}
         }

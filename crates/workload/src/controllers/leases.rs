@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_that_was_seen_once_is_unknown_until_it_is_renewed_or_taken_over() {
+    fn a_lease_that_was_observed_once_is_unknown_until_it_is_renewed_or_taken_over() {
         for (event, expected) in
             [(lease("h", 1), Unknown), (lease("h", 2), Fresh), (lease("other", 1), Fresh)]
         {

@@ -15,14 +15,14 @@ use reconcile::clock;
 pub use self::autopilot::MOST_TARGETS;
 use self::requests::Failure;
 use self::snapshot::Snapshot;
-pub(crate) use self::watch::Seen;
+pub(crate) use self::watch::Watched;
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
 
 /// Reads everything now. One read cannot tell whether a lease is being renewed, so it is compared with what the watch
-/// has `seen`.
-pub(crate) async fn read(workload: &WorkloadCluster, seen: Option<Seen>) -> Reach<Controllers> {
-    let history = seen.map_or_default(|seen| seen.leases);
+/// has `observed`.
+pub(crate) async fn read(workload: &WorkloadCluster, observed: Option<Watched>) -> Reach<Controllers> {
+    let history = observed.map_or_default(|observed| observed.leases);
     let read = workload.ask("list the controllers", |client| async move {
         let mut listed = Snapshot::list(&client, &history).await;
         // Behind a load balancer, the next connection may lead to a controller that works.

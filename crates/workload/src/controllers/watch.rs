@@ -43,12 +43,12 @@ const MOST_BY_NAME: usize = 16;
 
 /// What the watches have seen.
 #[derive(Clone)]
-pub(crate) struct Seen {
+pub(crate) struct Watched {
     pub(crate) controllers: Controllers,
     pub(super) leases: Leases,
 }
 
-impl Followed for Seen {
+impl Followed for Watched {
     async fn watch(reporter: Reporter<Self>) {
         let mut follower = Follower {
             reporter,
@@ -90,7 +90,7 @@ enum Event {
 type Events = BoxStream<'static, Result<Event, Failure>>;
 
 struct Follower {
-    reporter: Reporter<Seen>,
+    reporter: Reporter<Watched>,
     snapshot: Snapshot,
     has_listed: bool,
     /// When the selection of leases has to be made anew.
@@ -123,7 +123,7 @@ impl Follower {
             let now = clock::instant();
             let leases = &self.snapshot.leases;
             let controllers = self.snapshot.controllers(now);
-            self.reporter.saw(Reach::Yes(Seen { controllers, leases: leases.clone() }));
+            self.reporter.saw(Reach::Yes(Watched { controllers, leases: leases.clone() }));
             let event = tokio::select! {
                 event = events.try_next() => event?,
                 () = until(leases.next_late(now)) => continue,

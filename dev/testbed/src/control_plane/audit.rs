@@ -52,7 +52,7 @@ pub fn read_audit_log(path: &Path, start: u64) -> Result<Vec<AuditEntry>> {
     let mut file = File::open(path).with_context(|| path.display().to_string())?;
     file.seek(SeekFrom::Start(start))?;
     let text = std::io::read_to_string(file)?;
-    let mut seen = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     let mut entries = Vec::new();
     // The API server may be writing the last line, so an incomplete one is ignored.
     let complete = text.rfind('\n').map_or("", |end| &text[..end]);
@@ -60,7 +60,7 @@ pub fn read_audit_log(path: &Path, start: u64) -> Result<Vec<AuditEntry>> {
     for line in complete.lines().skip_while(|line| !line.starts_with(r#"{"kind":"Event""#)) {
         let event: Event = serde_json::from_str(line).with_context(|| format!("audit log line {line:?}"))?;
         // A watch has two lines: one when it begins and one when it ends.
-        if seen.insert(event.audit_id.clone()) {
+        if observed.insert(event.audit_id.clone()) {
             entries.push(event.into_entry());
         }
     }

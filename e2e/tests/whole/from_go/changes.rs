@@ -141,10 +141,10 @@ async fn replaces_once(
     }
     .await;
     let (count, gap) = changed.and(writer.stop(client).await)?;
-    let (seen, mut created) = (pods_in_events(run).await?, BTreeMap::new());
+    let (observed, mut created) = (pods_in_events(run).await?, BTreeMap::new());
     run.log(&format!("{cluster} has all {count} acknowledged writes; the longest gap was {gap:.1} s"));
     for pod in parts(run, POD, cluster).await? {
-        let times = seen.difference(&known).filter(|it| it.split('=').next() == Some(name(&pod))).count();
+        let times = observed.difference(&known).filter(|it| it.split('=').next() == Some(name(&pod))).count();
         ensure!(times == usize::from(is_replaced(name(&pod))), "{} was created {times} times", name(&pod));
         let restarts =
             |pod: &Value| pod["status"]["containerStatuses"][0]["restartCount"].as_u64().unwrap_or_default();

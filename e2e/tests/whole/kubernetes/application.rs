@@ -31,7 +31,7 @@ pub async fn answers_while_its_cluster_changes(run: &TestRun) -> Result<()> {
     let began = reconcile::clock::now().as_second();
     run.patch(CONTROL_PLANE, first.name, json!({"spec": {"version": next.version}})).await?;
     until_hosts_run(site, CONTROLLERS, &next.version).await?;
-    let is_updated = |seen: &Value| seen["status"]["upToDateReplicas"] == CONTROLLERS;
+    let is_updated = |observed: &Value| observed["status"]["upToDateReplicas"] == CONTROLLERS;
     run.until(CONTROL_PLANE, first.name, "it is updated", is_updated).await?;
     first.until_whole(NODES).await?;
     clients_were_answered(&first, began, "the update").await?;

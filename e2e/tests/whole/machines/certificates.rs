@@ -55,14 +55,18 @@ impl OnMachines<'_> {
         self.pause_restarts(false).await?;
         let mut last_back = Timestamp::MIN;
         for (machine, before) in names.iter().zip(before) {
-            let seen = self
+            let observed = self
                 .run
                 .until(MACHINE, machine, "it has restarted", |it| annotated(it, EXPIRY).is_some())
                 .await?;
-            let host = self.host_of(&seen).await?;
+            let host = self.host_of(&observed).await?;
             let after = expiries(host).await?;
             ensure!(before.iter().zip(&after).all(|(old, new)| old < new), "{before:?} became {after:?}");
-            ensure!(annotated(&seen, EXPIRY) <= Some(after[0]), "the estimate is later than {}", after[0]);
+            ensure!(
+                annotated(&observed, EXPIRY) <= Some(after[0]),
+                "the estimate is later than {}",
+                after[0]
+            );
             let stop = "systemctl show k0scontroller --timestamp=unix --value -p ActiveExitTimestamp";
             let stopped =
                 Timestamp::from_second(host.exec(stop).await?.trim().trim_start_matches('@').parse()?)?;

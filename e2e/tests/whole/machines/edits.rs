@@ -38,9 +38,9 @@ impl OnMachines<'_> {
     /// Moves a time that the manager records on a Machine into the past, so that the test need not wait.
     pub(super) async fn backdate(&self, machine: &str, key: &str) -> Result<()> {
         let recorded =
-            |seen: &Value| seen["metadata"]["annotations"][key].as_str()?.parse::<Timestamp>().ok();
-        let seen = self.run.until(MACHINE, machine, key, |seen| recorded(seen).is_some()).await?;
-        let earlier = recorded(&seen).context("no time")? - SignedDuration::from_hours(1);
+            |observed: &Value| observed["metadata"]["annotations"][key].as_str()?.parse::<Timestamp>().ok();
+        let observed = self.run.until(MACHINE, machine, key, |observed| recorded(observed).is_some()).await?;
+        let earlier = recorded(&observed).context("no time")? - SignedDuration::from_hours(1);
         self.run.annotate(MACHINE, machine, key, &earlier.to_string()).await
     }
 

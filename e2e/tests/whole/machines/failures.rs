@@ -15,8 +15,9 @@ impl OnMachines<'_> {
         let host = self.host_of(&machine).await?;
         // k0s would restart a kubelet that has ended.
         host.exec("kill -STOP $(cat /run/k0s/kubelet.pid)").await?;
-        let two_of_three =
-            |seen: &Value| seen["status"]["readyReplicas"] == 2 && seen["status"]["replicas"] == 3;
+        let two_of_three = |observed: &Value| {
+            observed["status"]["readyReplicas"] == 2 && observed["status"]["replicas"] == 3
+        };
         self.run.until(CONTROL_PLANE, NAME, "two of three replicas are ready", two_of_three).await?;
         let phase = &self.run.get(MACHINE, name(&machine)).await?["status"]["phase"];
         ensure!(phase == "Running", "the phase of {} is {phase}", name(&machine));

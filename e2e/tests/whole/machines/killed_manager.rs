@@ -46,8 +46,9 @@ fn stops_first(version: &str) -> bool {
 
 impl OnMachines<'_> {
     pub(super) async fn until_ready(&self, ready: usize, of: usize) -> Result<()> {
-        let holds =
-            |seen: &Value| seen["status"]["readyReplicas"] == ready && seen["status"]["replicas"] == of;
+        let holds = |observed: &Value| {
+            observed["status"]["readyReplicas"] == ready && observed["status"]["replicas"] == of
+        };
         self.run
             .until(CONTROL_PLANE, NAME, &format!("{ready} of {of} replicas are ready"), holds)
             .await

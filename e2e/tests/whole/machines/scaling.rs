@@ -116,7 +116,7 @@ impl OnMachines<'_> {
         self.run.until_deleted(MACHINE, name(&worker)).await?;
         let pooled = self.pooled(host).await?;
         self.run
-            .until(POOLED, name(&pooled), "it is free", |seen| seen["status"]["reserved"] == false)
+            .until(POOLED, name(&pooled), "it is free", |observed| observed["status"]["reserved"] == false)
             .await?;
         ensure_clean(host).await?;
         self.set_replicas("machinedeployment", &workers, 1).await?;

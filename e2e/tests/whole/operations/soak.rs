@@ -190,13 +190,13 @@ impl User<'_> {
                 .any(|it| it["value"] == self.id)
         };
         let has_restarted = |pod: &&Value| pod["metadata"]["annotations"][RESTART_AT] == self.id;
-        let is_seen = match operation {
+        let is_observed = match operation {
             Operation::Rollout => now.pods_of("cluster").iter().all(has_variable),
             Operation::RestartEtcd => now.pods_of("etcd").iter().all(has_restarted),
             Operation::ReplaceMember(number) => !now.voters().contains(&self.member(number)),
             _ => true,
         };
-        ensure!(is_seen, "{operation:?} has not taken effect");
+        ensure!(is_observed, "{operation:?} has not taken effect");
         Ok(())
     }
 

@@ -137,8 +137,8 @@ async fn configure(run: &TestRun, store: &Store, change: Value) -> Result<()> {
     for backup in [store.backup(), change] {
         run.patch(CLUSTER, LITE, json!({"spec": {"backup": backup}})).await?;
     }
-    let is_seen = |it: &Value| it["status"]["observedGeneration"] == it["metadata"]["generation"];
-    run.until(CLUSTER, LITE, "the manager has seen the spec", is_seen).await.map(drop)
+    let is_observed = |it: &Value| it["status"]["observedGeneration"] == it["metadata"]["generation"];
+    run.until(CLUSTER, LITE, "the manager has seen the spec", is_observed).await.map(drop)
 }
 
 /// Returns the Snapshot when it is Ready or has failed.

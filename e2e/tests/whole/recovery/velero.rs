@@ -120,10 +120,13 @@ async fn hosts(run: &TestRun, pool: &Pool) -> Result<Value> {
     }
     let look = "systemctl show k0sworker k0scontroller -p MainPID; stat -c '%n %y' /etc/systemd/system/k0s*; \
         systemctl is-active k0sworker || journalctl -u ssh | grep -o 'Accepted publickey' | uniq -c";
-    let seen = try_join_all(pool.hosts.iter().map(|host| host.try_exec(look))).await?;
-    let seen: String = seen.into_iter().map(|it| it.stdout).collect();
-    ensure!(seen.contains("Accepted") && seen.contains("k0sworker.service"), "the hosts show {seen}");
-    Ok(json!([all, seen]))
+    let observed = try_join_all(pool.hosts.iter().map(|host| host.try_exec(look))).await?;
+    let observed: String = observed.into_iter().map(|it| it.stdout).collect();
+    ensure!(
+        observed.contains("Accepted") && observed.contains("k0sworker.service"),
+        "the hosts show {observed}"
+    );
+    Ok(json!([all, observed]))
 }
 
 /// How things were in the old management cluster.

@@ -27,14 +27,14 @@ impl Tenancy<'_> {
         programs: &[&str],
         work: impl Future<Output = Result<T>>,
     ) -> Result<T> {
-        let (mut work, mut seen) = (pin!(work), BTreeSet::new());
-        let watch = async |seen: &mut BTreeSet<String>, looks: usize| {
+        let (mut work, mut observed) = (pin!(work), BTreeSet::new());
+        let watch = async |observed: &mut BTreeSet<String>, looks: usize| {
             let pods = self.run.list(POD, "").await?;
             let pods =
                 pods.iter().filter_map(|it| Some((it["metadata"]["uid"].as_str()?, name(it)))).collect();
             for _ in 0..looks {
                 for entry in fs::read_dir("/proc")?.flatten() {
-                    seen.extend(self.check(&entry.path(), &pods)?);
+                    observed.extend(self.check(&entry.path(), &pods)?);
                 }
                 tokio::time::sleep(INTERVAL).await;
             }
@@ -43,12 +43,15 @@ impl Tenancy<'_> {
         let result = loop {
             tokio::select! {
                 ended = &mut work => break ended?,
-                watched = watch(&mut seen, LOOKS_PER_LIST) => watched?,
+                watched = watch(&mut observed, LOOKS_PER_LIST) => watched?,
             }
         };
-        watch(&mut seen, 1).await?;
-        ensure!(programs.iter().all(|it| seen.contains(*it)), "expected {programs:?}, but saw only {seen:?}");
-        self.run.log(&format!("these have run as {} without capabilities: {seen:?}", self.uid()));
+        watch(&mut observed, 1).await?;
+        ensure!(
+            programs.iter().all(|it| observed.contains(*it)),
+            "expected {programs:?}, but saw only {observed:?}"
+        );
+        self.run.log(&format!("these have run as {} without capabilities: {observed:?}", self.uid()));
         Ok(result)
     }
 

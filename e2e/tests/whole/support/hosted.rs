@@ -18,17 +18,17 @@ pub fn hosted(name: &str, spec: &Value) -> Value {
 pub async fn hosted_ready(run: &TestRun, name: &str, replicas: i64, members: usize) -> Result<()> {
     let what = format!("{name} has {replicas} replicas and {members} members, all Ready");
     answer(&what, || async {
-        let seen = run.get(CLUSTER, name).await?;
-        let status = &seen["status"];
+        let observed = run.get(CLUSTER, name).await?;
+        let status = &observed["status"];
         let known = status["etcd"]["members"].as_array().cloned().unwrap_or_default();
         let voters =
             known.iter().filter(|member| member["ready"] == true && member["learner"] != true).count();
         let pods = pods(run, name).await?;
         let expected = usize::try_from(replicas)? + members;
-        let is_ready = status["observedGeneration"] == seen["metadata"]["generation"]
-            && e2e::demo::condition(&seen, "Available")
+        let is_ready = status["observedGeneration"] == observed["metadata"]["generation"]
+            && e2e::demo::condition(&observed, "Available")
             // The condition does not exist before the configuration was applied for the first time.
-            && condition(&seen, "ConfigApplied").is_some_and(|(is, _, _)| is == "True")
+            && condition(&observed, "ConfigApplied").is_some_and(|(is, _, _)| is == "True")
             && status["readyReplicas"] == replicas
             && status["replicas"] == replicas
             && known.len() == members
@@ -59,8 +59,8 @@ fn ready(pod: &Pod) -> bool {
 
 /// The ID of an etcd member.
 pub async fn member(run: &TestRun, cluster: &str, pod: &str) -> Result<String> {
-    let seen = run.get(CLUSTER, cluster).await?;
-    let members = seen["status"]["etcd"]["members"].as_array().context("no members")?;
+    let observed = run.get(CLUSTER, cluster).await?;
+    let members = observed["status"]["etcd"]["members"].as_array().context("no members")?;
     let found = members.iter().find(|member| member["name"] == pod);
     Ok(found.and_then(|member| member["id"].as_str()).unwrap_or_default().to_owned())
 }

@@ -111,15 +111,15 @@ impl TestRun {
     ) -> Result<Value> {
         let began = Instant::now();
         loop {
-            let seen = self.get(kind, name).await?;
-            if holds(&seen) {
-                return Ok(seen);
+            let observed = self.get(kind, name).await?;
+            if holds(&observed) {
+                return Ok(observed);
             }
             ensure!(
                 began.elapsed() < TIMEOUT,
                 "{} {name}: timed out after {TIMEOUT:?}: {what}\n{:#}",
                 kind.2,
-                seen["status"]
+                observed["status"]
             );
             tokio::time::sleep(INTERVAL).await;
         }
@@ -135,18 +135,19 @@ impl TestRun {
         parts: &[&str],
     ) -> Result<String> {
         let what = format!("condition {type_} has the reason {reason} and a message with {parts:?}");
-        let holds = |seen: &Value| {
-            condition(seen, type_).is_some_and(|(_, found, message)| {
+        let holds = |observed: &Value| {
+            condition(observed, type_).is_some_and(|(_, found, message)| {
                 found == reason && parts.iter().all(|part| message.contains(part))
             })
         };
-        let seen = self.until(kind, name, &what, holds).await?;
-        Ok(condition(&seen, type_).map_or_default(|(_, _, message)| message.to_owned()))
+        let observed = self.until(kind, name, &what, holds).await?;
+        Ok(condition(&observed, type_).map_or_default(|(_, _, message)| message.to_owned()))
     }
 
     /// Waits until a condition is True.
     pub async fn until_true(&self, kind: Kind, name: &str, type_: &str) -> Result<Value> {
-        let holds = |seen: &Value| condition(seen, type_).is_some_and(|(status, _, _)| status == "True");
+        let holds =
+            |observed: &Value| condition(observed, type_).is_some_and(|(status, _, _)| status == "True");
         self.until(kind, name, &format!("{type_} is True"), holds).await
     }
 

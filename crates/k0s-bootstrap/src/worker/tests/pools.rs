@@ -49,9 +49,9 @@ fn c34_the_token_of_a_pool_is_replaced_without_a_new_name_an_event_or_another_st
 }
 
 #[test]
-fn data_of_an_earlier_release_counts_as_current_unless_its_config_has_an_unseen_change() {
-    let step = |seen: Value| {
-        decide(&pool(json!({"data": {"inputs": null}, "status": {"observedGeneration": seen}})))
+fn data_of_an_earlier_release_counts_as_current_unless_its_config_has_an_unobserved_change() {
+    let step = |observed: Value| {
+        decide(&pool(json!({"data": {"inputs": null}, "status": {"observedGeneration": observed}})))
     };
     assert_eq!(step(json!(3)), Step::RecordInputs(INPUTS.to_owned()));
     assert_eq!(step(Value::Null), Step::RecordInputs(INPUTS.to_owned()));

@@ -205,8 +205,8 @@ let (is, wanted) = running_version(observed, it).zip(observed.object.spec.k0s_ve
 /// If only the Machine tells, the spec supplies the build.
 pub(super) fn running_version(observed: &Observed, machine: &OwnMachine) -> Option<Version> {
     let reported = observed.control_node(machine.name()).map(|it| it.version.clone());
-    let mut seen = reported.into_iter().chain(machine.installation().map(|it| it.version));
-    seen.find_map(|it| Some(it.parse::<Version>().ok()?.completed())).or_else(|| {
+    let mut versions = reported.into_iter().chain(machine.installation().map(|it| it.version));
+    versions.find_map(|it| Some(it.parse::<Version>().ok()?.completed())).or_else(|| {
         let wanted = observed.object.spec.k0s_version()?;
         machine.version().filter(|it| it.numbers() != wanted.numbers()).or(Some(wanted))
     })

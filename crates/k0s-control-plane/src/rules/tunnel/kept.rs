@@ -80,7 +80,7 @@ fn leads_through(observed: &Observed, kept: &Kept) -> bool {
 
 /// Whether Cluster API has never seen a Node of the controllers. It would then delete them without a drain, and the only
 /// pod of the client might vanish with its host.
-fn has_seen_no_node(observed: &Observed, kept: &Kept) -> bool {
+fn has_observed_no_node(observed: &Observed, kept: &Kept) -> bool {
     kept.for_managers
         && observed.has_kubelets()
         && observed.machines.iter().all(|it| it.object.node_name().is_none())
@@ -94,12 +94,12 @@ pub(super) fn is_for_cluster_api(observed: &Observed, kept: &Kept) -> bool {
             || (facts.hold.is_none() && facts.active().any(|it| it.outdated))
     };
     let is_only_way = observed.controllers().is_some() && !cluster_api_connects(observed);
-    leads_through(observed, kept) || (is_only_way && has_seen_no_node(observed, kept) && one_has_to_go())
+    leads_through(observed, kept) || (is_only_way && has_observed_no_node(observed, kept) && one_has_to_go())
 }
 
 pub(super) fn holds_back(observed: &Observed, kept: &Kept, step: &membership::Step) -> Option<String> {
     let (membership::Step::Delete(name) | membership::Step::Replace(name)) = step else { return None };
-    (observed.is_initialized() && has_seen_no_node(observed, kept)).then(|| {
+    (observed.is_initialized() && has_observed_no_node(observed, kept)).then(|| {
         let secret = kubeconfig_secret(observed.cluster_name());
         format!(
             "Machine {name} is not deleted until Cluster API finds its Node with Secret {secret}, and can drain it"

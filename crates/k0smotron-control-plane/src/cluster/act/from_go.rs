@@ -40,11 +40,12 @@ impl Actor<'_> {
 
     /// Deletes Go's CronJob, and then records that.
     pub(super) async fn end_cron_job(&self) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, seen, .. } = *self;
-        let Some((set, record)) = seen.etcd.as_ref().zip(recognition::record(seen.etcd.as_ref())) else {
+        let Self { hosted, reconcile, observed, .. } = *self;
+        let Some((set, record)) = observed.etcd.as_ref().zip(recognition::record(observed.etcd.as_ref()))
+        else {
             return Ok(false);
         };
-        let origin = &seen.origin;
+        let origin = &observed.origin;
         let what = ObjectId::of::<CronJob>(&origin.namespace, &hosted::cron_job(&origin.name));
         let found = hosted.read(&what).await?;
         if let Some(job) = found.filter(|it| it.owner_references().iter().any(|owner| origin.is(&owner.uid)))

@@ -21,14 +21,14 @@ use crate::cluster::rules::storage::kept_cas;
 pub(super) async fn keep(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
-    seen: &Observed,
+    observed: &Observed,
 ) -> anyhow::Result<bool> {
-    let cas = kept_cas::due(seen).context("the copy of the CAs is up to date")?;
-    let (origin, name) = (&seen.origin, kept_cas::name(seen).context("the PVCs are gone")?);
+    let cas = kept_cas::due(observed).context("the copy of the CAs is up to date")?;
+    let (origin, name) = (&observed.origin, kept_cas::name(observed).context("the PVCs are gone")?);
     let found = hosted.read_secret(&origin.namespace, &name).await?;
     if found.as_ref().is_some_and(|it| !it.labels().contains_key(CLUSTER_UID)) {
         ensure!(
-            seen.deleting,
+            observed.deleting,
             "somebody else has created Secret {name}, whose name the manager needs for its copy of the CAs; \
              move its content to another Secret and delete it"
         );
@@ -36,17 +36,17 @@ pub(super) async fn keep(
     }
     let mut data = Vec::new();
     for ca in cas {
-        let secret = seen.spec.certificate_secret(&origin.name, ca);
+        let secret = observed.spec.certificate_secret(&origin.name, ca);
         let (certificate, key) = keys::read_ca(hosted.context.client(), &origin.namespace, &secret).await?;
         let key = key.with_context(|| format!("Secret {secret} has no tls.key"))?;
         data.extend(secrets::kept_entries(ca).into_iter().zip([certificate, key]));
     }
-    let mut copy = secrets::kept(origin, &name, data, kept_cas::owners(seen));
+    let mut copy = secrets::kept(origin, &name, data, kept_cas::owners(observed));
     if found.is_none() {
         reconcile::if_absent(&mut copy);
     }
     reconcile.apply(&copy).await.or_else(|error| match error.downcast_ref() {
-        Some(kube::Error::Api(status)) if seen.deleting && is_refusal(status) => Ok(false),
+        Some(kube::Error::Api(status)) if observed.deleting && is_refusal(status) => Ok(false),
         _ => Err(error),
     })
 }
@@ -55,12 +55,12 @@ impl Actor<'_> {
     /// Takes the CAs of reused data from the copy, and returns those that must still be generated.
     pub(super) async fn reuse_cas(&self, cas: &[CertificateType]) -> anyhow::Result<Vec<CertificateType>> {
         let (reused, others): (Vec<_>, Vec<_>) =
-            cas.iter().partition(|ca| kept_cas::is_reused(self.seen, **ca));
+            cas.iter().partition(|ca| kept_cas::is_reused(self.observed, **ca));
         if reused.is_empty() {
             return Ok(others);
         }
-        let copy = kept_cas::copy(self.seen).context("no CAs are kept")?;
-        let found = self.hosted.read_secret(&self.seen.origin.namespace, &copy.name).await?;
+        let copy = kept_cas::copy(self.observed).context("no CAs are kept")?;
+        let found = self.hosted.read_secret(&self.observed.origin.namespace, &copy.name).await?;
         let mut data = found.and_then(|it| it.data).unwrap_or_default();
         for ca in &reused {
             let [certificate, key] = secrets::kept_entries(*ca).map(|entry| data.remove(&entry));

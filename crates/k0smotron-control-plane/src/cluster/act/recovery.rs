@@ -25,25 +25,25 @@ const FRESH: SignedDuration = SignedDuration::from_mins(1);
 
 impl Actor<'_> {
     async fn open(&self, snapshot: &str) -> anyhow::Result<Opened> {
-        let opened = self.hosted.management.snapshots.open(&self.seen.origin.namespace, snapshot).await?;
+        let opened = self.hosted.management.snapshots.open(&self.observed.origin.namespace, snapshot).await?;
         opened.map_err(anyhow::Error::msg)
     }
 
     pub(super) async fn start_job(&self, job: &WantedJob) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, seen, wanted, .. } = *self;
+        let Self { hosted, reconcile, observed, wanted, .. } = *self;
         // The cache of Jobs may not have been filled when it was observed.
         if hosted.snapshots().job(reconcile, &job.name).await?.is_some() {
             return Ok(false);
         }
-        let (origin, opened) = (&seen.origin, self.open(&job.snapshot).await?);
+        let (origin, opened) = (&observed.origin, self.open(&job.snapshot).await?);
         let image = hosted.management.snapshots.image().await?.map_err(anyhow::Error::msg)?;
         let model =
-            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(seen, wanted)});
+            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(observed, wanted)});
         let (file, claim, member) =
             (opened.file(), &claims::first_with_data(wanted), &format!("{}-0", wanted.names.etcd()));
         let peer_url = &format!("https://{member}.{}:2380", etcd::peers(wanted));
         let work = if !job.fills {
-            Work::Check { file, capacity: new_volume::capacity(seen, wanted) }
+            Work::Check { file, capacity: new_volume::capacity(observed, wanted) }
         } else if wanted.runs_etcd() {
             // With a token of its own, the new etcd refuses members of any former one.
             Work::FillEtcd { file, claim, member, peer_url, token: &job.name }
@@ -55,26 +55,26 @@ impl Actor<'_> {
             namespace: &origin.namespace,
             owner: Some(origin.owner(&job.name)),
             image: &image,
-            etcd_image: &request::versions(seen, wanted).1,
+            etcd_image: &request::versions(observed, wanted).1,
             placement: &hosted.management.snapshots.placement(model),
             store: &opened.store,
-            signed_at: seen.now,
+            signed_at: observed.now,
         }
         .build(&work);
         let left =
             hosted.read_secret(&origin.namespace, &job.name).await?.and_then(|it| it.creation_timestamp());
-        if left.is_some_and(|created| seen.now.duration_since(created.0) < FRESH) {
+        if left.is_some_and(|created| observed.now.duration_since(created.0) < FRESH) {
             return snapshot_access::create_job(reconcile, objects).await;
         }
         snapshot_access::start_job(reconcile, objects).await
     }
 
     pub(super) async fn restore_keys(&self, snapshot: &str) -> anyhow::Result<bool> {
-        let Self { reconcile, seen, wanted, .. } = *self;
+        let Self { reconcile, observed, wanted, .. } = *self;
         let opened = self.open(snapshot).await?;
-        for ca in request::missing_keys(seen, wanted) {
-            let pair = if request::is_copy(seen, snapshot) {
-                keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, seen.now)
+        for ca in request::missing_keys(observed, wanted) {
+            let pair = if request::is_copy(observed, snapshot) {
+                keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, observed.now)
                     .await?
                     .into_iter()
                     .next()
@@ -84,7 +84,7 @@ impl Actor<'_> {
             let pair = pair.context("the Snapshot has changed")?;
             reconcile.create_new(&secrets::ca(wanted, ca, &pair)).await?;
         }
-        if let Some(generation) = rotation::generation(seen) {
+        if let Some(generation) = rotation::generation(observed) {
             encryption::restore(reconcile, self.key_place(), opened.keyring.as_ref(), generation).await?;
         }
         Ok(true)
@@ -92,7 +92,7 @@ impl Actor<'_> {
 
     /// Deletes the join tokens that came back with a Snapshot. A workload cluster that does not answer is asked again.
     pub(super) async fn revoke_old_tokens(&self) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, seen, .. } = *self;
+        let Self { hosted, reconcile, observed, .. } = *self;
         let Reach::Yes(workload) = hosted.management.workloads.of(&reconcile.key, true).await? else {
             return Ok(false);
         };
@@ -102,35 +102,36 @@ impl Actor<'_> {
                 workload.delete_token(&token.id).await.required()?;
             }
         }
-        let map = seen.data_map().context("the record is gone")?;
-        let what = Kind::ConfigMap.id(&seen.origin.namespace, &map.name);
+        let map = observed.data_map().context("the record is gone")?;
+        let what = Kind::ConfigMap.id(&observed.origin.namespace, &map.name);
         reconcile.patch(&what, &map.uid, &json!({"data": {"oldTokens": null}})).await
     }
 
     /// A workload cluster that does not answer yet is asked again, but a refusal is reported.
     pub(super) async fn separate_copy(&self) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, seen, wanted, .. } = *self;
+        let Self { hosted, reconcile, observed, wanted, .. } = *self;
         let Reach::Yes(workload) = hosted.management.workloads.of(&reconcile.key, true).await? else {
             return Ok(false);
         };
-        let map = seen.data_map().context("the record is gone")?;
-        let copied_at = seen.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
+        let map = observed.data_map().context("the record is gone")?;
+        let copied_at =
+            observed.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
         let name = wanted.certificate_secret(CertificateType::Ca);
-        let (ca, _) = keys::read_ca(hosted.context.client(), &seen.origin.namespace, &name).await?;
+        let (ca, _) = keys::read_ca(hosted.context.client(), &observed.origin.namespace, &name).await?;
         if workload.uid().await.yes().is_none()
-            || !workload.separate_from_original((copied_at, seen.now), &ca).await?
+            || !workload.separate_from_original((copied_at, observed.now), &ca).await?
         {
             return Ok(false);
         }
-        let what = Kind::ConfigMap.id(&seen.origin.namespace, &map.name);
+        let what = Kind::ConfigMap.id(&observed.origin.namespace, &map.name);
         reconcile.patch(&what, &map.uid, &json!({"data": {"copiedAt": null}})).await
     }
 
     pub(super) async fn replace_cas(&self) -> anyhow::Result<bool> {
-        let Self { seen, wanted, .. } = *self;
-        let mark = new_cas::confirmation(seen).context("the StatefulSet is gone")?;
-        for ca in new_cas::outdated(seen, wanted) {
-            for pair in keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, seen.now).await? {
+        let Self { observed, wanted, .. } = *self;
+        let mark = new_cas::confirmation(observed).context("the StatefulSet is gone")?;
+        for ca in new_cas::outdated(observed, wanted) {
+            for pair in keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, observed.now).await? {
                 let mut secret = secrets::ca(wanted, ca, &pair);
                 secret.annotations_mut().insert(REPLACE_CAS.to_owned(), mark.clone());
                 self.write_secret(secret).await?;

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use workload::Bounded;
 
 use crate::cluster::model::endpoint::host_and_port;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::{Database, MemberList, decimal_id, error_message};
 use crate::cluster::model::quorum::Answer;
 use forward::Forward;
@@ -68,13 +68,13 @@ impl Connection {
     /// Connects to a pod. Its certificate must be valid for `<pod>.<domain>`, because the address may belong to a pod
     /// of another cluster by now. (The domain is the whole one, because the TLS library refuses wildcards like
     /// `*.<service>`, as it does `*.com`.)
-    pub async fn to(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
+    pub async fn to(pod: &Object<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
         Self::at(CLIENT_PORT, pod, identity).await
     }
 
     /// How far the member in a pod has got; that needs no quorum. A member that has restarted since the quorum was lost
     /// serves no clients, and tells its revision only to peers, along with a hash.
-    pub async fn progress(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Answer> {
+    pub async fn progress(pod: &Object<PodFact>, identity: &Identity) -> anyhow::Result<Answer> {
         if let Ok(status) = Self::to(pod, identity).await?.call("/v3/maintenance/status", &json!({})).await {
             return Answer::read(&status);
         }
@@ -83,12 +83,12 @@ impl Connection {
     }
 
     /// The members that the one in a pod last knew. That needs no quorum, so the list may be outdated.
-    pub async fn known_members(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<MemberList> {
+    pub async fn known_members(pod: &Object<PodFact>, identity: &Identity) -> anyhow::Result<MemberList> {
         let peer = Self::at(PEER_PORT, pod, identity).await?;
         MemberList::read_of_peer(peer.request(Method::GET, TIMEOUT, "/members", &json!({})).await?)
     }
 
-    async fn at(port: u16, pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
+    async fn at(port: u16, pod: &Object<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
         let ip = pod.fact.ip.as_ref().with_context(|| format!("pod {} has no address", pod.name))?;
         let encode = |bytes: &[u8]| {
             use base64::Engine as _;

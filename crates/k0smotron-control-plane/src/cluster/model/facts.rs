@@ -55,12 +55,15 @@ impl SetFact {
     }
 
     /// Those of its pods that are known to have that template, and are not ending.
-    pub(crate) fn updated<'a>(&self, pods: &'a [Seen<PodFact>]) -> impl Iterator<Item = &'a Seen<PodFact>> {
+    pub(crate) fn updated<'a>(
+        &self,
+        pods: &'a [Object<PodFact>],
+    ) -> impl Iterator<Item = &'a Object<PodFact>> {
         pods.iter().filter(|pod| self.current && !pod.deleting && pod.fact.revision == self.update_revision)
     }
 
     /// Whether one of those is Ready.
-    pub(crate) fn serves(&self, pods: &[Seen<PodFact>]) -> bool {
+    pub(crate) fn serves(&self, pods: &[Object<PodFact>]) -> bool {
         self.updated(pods).any(|pod| pod.fact.ready_since.is_some())
     }
 
@@ -312,7 +315,7 @@ pub(crate) fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
 /// An object together with the metadata that decisions need.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct Seen<F: ?Sized> {
+pub struct Object<F: ?Sized> {
     /// Its name.
     pub name: String,
     /// Its uid.
@@ -340,12 +343,12 @@ pub struct Seen<F: ?Sized> {
     pub fact: F,
 }
 
-impl<F: Clone> Seen<F> {
+impl<F: Clone> Object<F> {
     /// From an entry of a watch cache.
     pub fn of(entry: &reconcile::Entry<F>) -> Self {
-        let mut seen = Self::with_metadata(entry.meta(), entry.fact.clone());
-        seen.annotations.retain(|key, _| key.starts_with(OURS));
-        seen
+        let mut observed = Self::with_metadata(entry.meta(), entry.fact.clone());
+        observed.annotations.retain(|key, _| key.starts_with(OURS));
+        observed
     }
 }
 
@@ -358,7 +361,7 @@ pub(crate) fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
     ours.then(|| owner.name.clone())
 }
 
-impl<F> Seen<F> {
+impl<F> Object<F> {
     /// From an object that no cache has.
     pub(crate) fn uncached(object: &impl kube::Resource, fact: F) -> Self {
         Self::with_metadata(object.meta().clone(), fact)

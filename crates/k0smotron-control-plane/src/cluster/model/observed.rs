@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use workload::{PushFailure, Reach};
 
 use super::facts::{
-    BudgetFact, ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact,
+    BudgetFact, ClaimFact, ConfigMapFact, NodeFact, Object, PodFact, SecretFact, ServiceFact, SetFact,
 };
 use super::hosting::Hosting;
 use super::labels::Origin;
@@ -68,33 +68,33 @@ pub struct Observed {
     /// The status that was written last.
     pub status: HostedClusterStatus,
     /// Its Services, including those of a former type.
-    pub services: Vec<Seen<ServiceFact>>,
+    pub services: Vec<Object<ServiceFact>>,
     /// Its Ingress or TLSRoutes.
     pub routes: Routes,
     /// Its Secrets, and those that the spec refers to.
-    pub secrets: Vec<Seen<SecretFact>>,
+    pub secrets: Vec<Object<SecretFact>>,
     /// Its ConfigMaps.
-    pub config_maps: Vec<Seen<ConfigMapFact>>,
+    pub config_maps: Vec<Object<ConfigMapFact>>,
     /// The StatefulSet of the control plane.
-    pub control_plane: Option<Seen<SetFact>>,
+    pub control_plane: Option<Object<SetFact>>,
     /// The StatefulSet of etcd.
-    pub etcd: Option<Seen<SetFact>>,
+    pub etcd: Option<Object<SetFact>>,
     /// Pods of the control plane.
-    pub pods: Vec<Seen<PodFact>>,
+    pub pods: Vec<Object<PodFact>>,
     /// Pods of etcd.
-    pub etcd_pods: Vec<Seen<PodFact>>,
+    pub etcd_pods: Vec<Object<PodFact>>,
     /// Pods of both that should exist.
     pub missing_pods: Option<MissingPods>,
     /// The restarts that are due and whose new pods the API server would refuse, at most one for each StatefulSet.
     pub refused_successors: Vec<RefusedSuccessor>,
     /// PVCs of both.
-    pub claims: Vec<Seen<ClaimFact>>,
+    pub claims: Vec<Object<ClaimFact>>,
     /// Its PodDisruptionBudgets, and those of users in its namespace.
-    pub budgets: Vec<Seen<BudgetFact>>,
+    pub budgets: Vec<Object<BudgetFact>>,
     /// Its NetworkPolicies.
-    pub policies: Vec<Seen<()>>,
+    pub policies: Vec<Object<()>>,
     /// The nodes, if the endpoint is the address of one of them.
-    pub nodes: Vec<Seen<NodeFact>>,
+    pub nodes: Vec<Object<NodeFact>>,
     /// The nodes of its pods.
     pub placement: Placement,
     /// How full its database is.
@@ -219,8 +219,8 @@ pub struct RefusedSuccessor {
 }
 
 impl RefusedSuccessor {
-    pub(crate) fn still_counts(&self, seen: &Observed) -> bool {
-        self.again > seen.now && seen.sets().any(|set| set.fact.update_revision == self.revision)
+    pub(crate) fn still_counts(&self, observed: &Observed) -> bool {
+        self.again > observed.now && observed.sets().any(|set| set.fact.update_revision == self.revision)
     }
 }
 
@@ -259,17 +259,17 @@ impl Observed {
     }
 
     /// The StatefulSets, that of etcd first.
-    pub fn sets(&self) -> impl Iterator<Item = &Seen<SetFact>> {
+    pub fn sets(&self) -> impl Iterator<Item = &Object<SetFact>> {
         self.etcd.iter().chain(&self.control_plane)
     }
 
     /// The Secret of this name.
-    pub fn secret(&self, name: &str) -> Option<&Seen<SecretFact>> {
+    pub fn secret(&self, name: &str) -> Option<&Object<SecretFact>> {
         self.secrets.iter().find(|secret| secret.name == name)
     }
 
     /// The Secret with the encryption keys.
-    pub(crate) fn key_secret(&self) -> Option<&Seen<SecretFact>> {
+    pub(crate) fn key_secret(&self) -> Option<&Object<SecretFact>> {
         self.secret(&encryption::secret_name(&self.origin.name))
     }
 
@@ -279,12 +279,12 @@ impl Observed {
     }
 
     /// The Service of this name.
-    pub fn service(&self, name: &str) -> Option<&Seen<ServiceFact>> {
+    pub fn service(&self, name: &str) -> Option<&Object<ServiceFact>> {
         self.services.iter().find(|service| service.name == name)
     }
 
     /// The ConfigMap of this name.
-    pub fn config_map(&self, name: &str) -> Option<&Seen<ConfigMapFact>> {
+    pub fn config_map(&self, name: &str) -> Option<&Object<ConfigMapFact>> {
         self.config_maps.iter().find(|map| map.name == name)
     }
 
@@ -294,7 +294,7 @@ impl Observed {
     }
 
     /// The PVC of this etcd pod.
-    pub(crate) fn etcd_claim(&self, pod: &str) -> Option<&Seen<ClaimFact>> {
+    pub(crate) fn etcd_claim(&self, pod: &str) -> Option<&Object<ClaimFact>> {
         self.claims.iter().find(|claim| claim.name.strip_prefix("etcd-data-") == Some(pod))
     }
 
@@ -310,7 +310,7 @@ impl Observed {
     }
 
     /// What the API server has against the next pod of a StatefulSet.
-    pub(crate) fn refusal_in(&self, set: &Seen<SetFact>) -> Option<&str> {
+    pub(crate) fn refusal_in(&self, set: &Object<SetFact>) -> Option<&str> {
         self.missing_pods.as_ref()?.answers.get(&set.name).map(String::as_str)
     }
 

@@ -1,6 +1,6 @@
 //! Whose an object is (H-7).
 
-use super::facts::Seen;
+use super::facts::Object;
 use super::labels::{CLUSTER_UID, Origin};
 
 /// What the controlling owner and the labels of an object say about it.
@@ -41,7 +41,7 @@ impl Ownership {
 
 impl Origin {
     /// Whose an object is. Pods and PVCs belong to their StatefulSets, so only [`Self::has_labelled`] applies to them.
-    pub(crate) fn ownership<F: ?Sized>(&self, object: &Seen<F>) -> Ownership {
+    pub(crate) fn ownership<F: ?Sized>(&self, object: &Object<F>) -> Ownership {
         let has_name = object.labels.get("cluster") == Some(&self.name);
         match (&object.controller, &object.cluster, object.labels.get(CLUSTER_UID)) {
             (Some(owner), ..) if self.is(owner) => Ownership::Ours,
@@ -55,12 +55,12 @@ impl Origin {
     }
 
     /// Whether the cluster is the controller of an object.
-    pub(crate) fn controls<F: ?Sized>(&self, object: &Seen<F>) -> bool {
+    pub(crate) fn controls<F: ?Sized>(&self, object: &Object<F>) -> bool {
         self.ownership(object) == Ownership::Ours
     }
 
     /// Whether an object has the uid of the cluster in its label.
-    pub(crate) fn has_labelled<F: ?Sized>(&self, object: &Seen<F>) -> bool {
+    pub(crate) fn has_labelled<F: ?Sized>(&self, object: &Object<F>) -> bool {
         object.labels.get(CLUSTER_UID) == Some(&self.uid)
     }
 }

@@ -6,7 +6,7 @@ use api::hosted::PodUser;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::facts::{PodFact, Seen};
+use super::facts::{Object, PodFact};
 
 /// It is empty if the nodes cannot be read.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ pub type Tie = (String, String);
 #[derive(Clone, Debug, Default)]
 pub struct ImageCheckFacts {
     /// Their pods.
-    pub pods: Vec<Seen<PodFact>>,
+    pub pods: Vec<Object<PodFact>>,
     /// Why a quota or a policy refuses the pod that is due.
     pub refusal: Option<String>,
     /// The index of its variant that the namespace admits.
@@ -81,17 +81,17 @@ pub struct Host {
 
 impl Placement {
     /// The node of a pod.
-    pub fn host(&self, pod: &Seen<PodFact>) -> Option<&Host> {
+    pub fn host(&self, pod: &Object<PodFact>) -> Option<&Host> {
         self.hosts.get(pod.fact.node.as_ref()?)
     }
 
     /// Since when a pod has been out of service together with its node.
-    pub fn stranded_since(&self, pod: &Seen<PodFact>) -> Option<Timestamp> {
+    pub fn stranded_since(&self, pod: &Object<PodFact>) -> Option<Timestamp> {
         self.host(pod)?.down_since.filter(|_| pod.deleting || pod.fact.ready_since.is_none())
     }
 
     /// The others among these pods. Only their state says anything about a pod template.
-    pub fn reachable<'a>(&self, pods: &'a [Seen<PodFact>]) -> Vec<&'a Seen<PodFact>> {
+    pub fn reachable<'a>(&self, pods: &'a [Object<PodFact>]) -> Vec<&'a Object<PodFact>> {
         pods.iter().filter(|pod| self.stranded_since(pod).is_none()).collect()
     }
 }

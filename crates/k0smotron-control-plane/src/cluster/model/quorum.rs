@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::facts::{PodFact, Seen};
+use super::facts::{Object, PodFact};
 use super::members::Member;
 use super::names::Names;
 use super::observed::Observed;
@@ -23,7 +23,7 @@ pub struct QuorumFacts {
     /// If there is no record: the members that each pod knows, by the names of the pods that have answered.
     pub views: BTreeMap<String, Vec<Member>>,
     /// The pods that work on the survivor's volume.
-    pub pods: Vec<Seen<PodFact>>,
+    pub pods: Vec<Object<PodFact>>,
 }
 
 /// What a member says of itself.

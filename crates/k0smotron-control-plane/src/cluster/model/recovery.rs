@@ -9,7 +9,7 @@ use reconcile::Condition;
 use snapshot_jobs::Outcome;
 
 use super::data_record::{DataPhase, DataRecord};
-use super::facts::{ConfigMapFact, Seen};
+use super::facts::{ConfigMapFact, Object};
 use super::observed::Observed;
 
 /// The facts. All are empty for a cluster that has never had `spec.backup` or `spec.restore`.
@@ -61,7 +61,7 @@ pub struct JobFact {
 
 impl Observed {
     /// The ConfigMap with the record of the data.
-    pub(crate) fn data_map(&self) -> Option<&Seen<ConfigMapFact>> {
+    pub(crate) fn data_map(&self) -> Option<&Object<ConfigMapFact>> {
         let mut records = self.config_maps.iter().filter(|map| map.fact.data.is_some());
         records.find(|map| map.name == self.names().data_record())
     }

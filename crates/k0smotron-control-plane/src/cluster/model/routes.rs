@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::attempt::Attempt;
-use super::facts::{Seen, list};
+use super::facts::{Object, list};
 use super::names::Names;
 
 /// Users can edit routes, and each host name is compared with all others. Those in use come first.
@@ -24,7 +24,7 @@ pub const TLS_ROUTE: (&str, &str, &str) = ("gateway.networking.k8s.io", "TLSRout
 #[serde(rename_all = "camelCase", default)]
 pub struct Routes {
     /// The Ingress and the TLSRoutes of the cluster, also those that it no longer needs.
-    pub objects: Vec<Seen<RouteFact>>,
+    pub objects: Vec<Object<RouteFact>>,
     /// The `apiVersion` of TLSRoutes, if they are served.
     pub tls_route_version: Option<String>,
     /// What keeps the user's spec from being followed, although it has no error by itself.

@@ -11,7 +11,7 @@ use reconcile::ObjectId;
 use super::config::{self, Discovered};
 use super::{etcd, konnectivity, manifests, monitoring, nats, policies, service};
 use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::Object;
 use crate::cluster::model::labels::{COMPONENT, Component};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -158,7 +158,7 @@ impl Part {
 }
 
 /// An observed object of any kind.
-pub type AnyObject = Seen<dyn Sync>;
+pub type AnyObject = Object<dyn Sync>;
 
 impl Kind {
     pub const ALL: [Self; 6] = [
@@ -171,17 +171,17 @@ impl Kind {
     ];
 
     /// The observed objects of this kind, whoever owns them.
-    pub fn observed(self, seen: &Observed) -> Vec<&AnyObject> {
-        fn erased<'a, F: Sync + 'static>(all: impl IntoIterator<Item = &'a Seen<F>>) -> Vec<&'a AnyObject> {
+    pub fn observed(self, observed: &Observed) -> Vec<&AnyObject> {
+        fn erased<'a, F: Sync + 'static>(all: impl IntoIterator<Item = &'a Object<F>>) -> Vec<&'a AnyObject> {
             all.into_iter().map(|object| object as &AnyObject).collect()
         }
         match self {
-            Self::Service => erased(&seen.services),
-            Self::Secret => erased(&seen.secrets),
-            Self::ConfigMap => erased(&seen.config_maps),
-            Self::StatefulSet => erased(seen.sets()),
-            Self::NetworkPolicy => erased(&seen.policies),
-            Self::PodDisruptionBudget => erased(&seen.budgets),
+            Self::Service => erased(&observed.services),
+            Self::Secret => erased(&observed.secrets),
+            Self::ConfigMap => erased(&observed.config_maps),
+            Self::StatefulSet => erased(observed.sets()),
+            Self::NetworkPolicy => erased(&observed.policies),
+            Self::PodDisruptionBudget => erased(&observed.budgets),
         }
     }
 

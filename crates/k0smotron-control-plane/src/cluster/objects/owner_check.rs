@@ -10,7 +10,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::{inventory, nats};
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
 
@@ -81,6 +81,6 @@ pub(super) fn add_to(map: &mut DynamicObject, wanted: &Wanted<'_>) {
 }
 
 /// Whether a pod has refused its volume.
-pub(in crate::cluster) fn has_refused(pod: &Seen<PodFact>) -> bool {
+pub(in crate::cluster) fn has_refused(pod: &Object<PodFact>) -> bool {
     pod.fact.cause().is_some_and(|cause| cause.contains("(exit code 65)"))
 }

@@ -8,7 +8,7 @@ use k0s::names::{DATA_DIR, RUN_DIR};
 use serde_json::{Value, json};
 
 use super::nats;
-use crate::cluster::model::facts::{Seen, SetFact, list};
+use crate::cluster::model::facts::{Object, SetFact, list};
 use crate::cluster::model::wanted::Wanted;
 
 /// Annotation of a Cluster: the IDs for its namespace, which count while that cannot be read. Restricted pods have it too.
@@ -51,7 +51,7 @@ pub fn user(wanted: &Wanted<'_>) -> Option<PodUser> {
 }
 
 /// Whether the pod template of a StatefulSet is restricted.
-pub fn is_in(set: &Seen<SetFact>) -> bool {
+pub fn is_in(set: &Object<SetFact>) -> bool {
     set.fact.template.contains(&format!("\"{POD_USER}\":"))
 }
 

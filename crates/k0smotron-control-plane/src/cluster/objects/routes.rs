@@ -29,20 +29,20 @@ pub enum Kind<'a> {
 
 /// The routes for the address in use, and for the one that is being tried. If both need the same object, it gets the
 /// host names of both and the newer settings. `with_former`: they keep the host names that they have.
-pub fn wanted_routes<'a>(wanted: &Wanted<'a>, seen: &'a Routes, with_former: bool) -> Vec<Route<'a>> {
-    let specs = seen.next.as_deref().into_iter().chain([wanted.spec]);
+pub fn wanted_routes<'a>(wanted: &Wanted<'a>, observed: &'a Routes, with_former: bool) -> Vec<Route<'a>> {
+    let specs = observed.next.as_deref().into_iter().chain([wanted.spec]);
     let mut all: Vec<Route<'a>> = Vec::new();
-    for new in specs.flat_map(|spec| routes_of(spec, wanted, seen)) {
+    for new in specs.flat_map(|spec| routes_of(spec, wanted, observed)) {
         match all.iter_mut().find(|route| route.name == new.name) {
             Some(route) => route.add(&new.hosts),
             None => all.push(new),
         }
     }
     for route in &mut all {
-        if let Some(live) = seen.objects.iter().find(|live| with_former && live.name == route.name) {
+        if let Some(live) = observed.objects.iter().find(|live| with_former && live.name == route.name) {
             route.add(&live.fact.hosts);
         }
-        route.hosts.retain(|host| !seen.forbidden.contains(&host.name));
+        route.hosts.retain(|host| !observed.forbidden.contains(&host.name));
         // JSON patches find those in use by their index.
         let in_use = |host: &Host| {
             wanted.spec.routing().is_some_and(|it| [it.api_host, it.konnectivity_host].contains(&&*host.name))
@@ -54,11 +54,15 @@ pub fn wanted_routes<'a>(wanted: &Wanted<'a>, seen: &'a Routes, with_former: boo
     all
 }
 
-fn routes_of<'a>(spec: &'a HostedControlPlaneSpec, wanted: &Wanted<'_>, seen: &'a Routes) -> Vec<Route<'a>> {
+fn routes_of<'a>(
+    spec: &'a HostedControlPlaneSpec,
+    wanted: &Wanted<'_>,
+    observed: &'a Routes,
+) -> Vec<Route<'a>> {
     let Some(routing) = spec.routing() else { return Vec::new() };
     let hosts = [(Port::Api, routing.api_host), (Port::Konnectivity, routing.konnectivity_host)]
         .map(|(port, name)| Host { port, name: name.to_owned() });
-    match (&spec.ingress, &spec.gateway, &seen.tls_route_version) {
+    match (&spec.ingress, &spec.gateway, &observed.tls_route_version) {
         (Some(ingress), ..) if ingress.deploy != Some(false) => {
             vec![Route { name: wanted.names.ingress(), hosts: hosts.into(), kind: Kind::Ingress(ingress) }]
         }

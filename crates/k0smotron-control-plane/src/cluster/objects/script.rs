@@ -6,7 +6,7 @@ use k0s::{Stacks, Version};
 use serde_json::{Value, json};
 
 use super::{container, customise, hurry, nats, owner_check, restricted, storage, tuning};
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::{DataVolume, Wanted};
 
@@ -109,12 +109,12 @@ fn hold(wanted: &Wanted<'_>, version: Option<&Version>) -> String {
 }
 
 /// Whether the pods of a StatefulSet look for [`HAS_DATA`].
-pub fn is_guarded(set: &Seen<SetFact>) -> bool {
+pub fn is_guarded(set: &Object<SetFact>) -> bool {
     set.fact.template.contains(GUARD_START)
 }
 
 /// Whether a pod has refused to start for that reason.
-pub fn found_no_data(pod: &Seen<PodFact>) -> bool {
+pub fn found_no_data(pod: &Object<PodFact>) -> bool {
     pod.fact.problem.as_ref().is_some_and(|problem| problem.ends_with("(exit code 66)"))
 }
 
@@ -165,7 +165,7 @@ pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
 }
 
 /// Whether the pods of a StatefulSet restart k0s by themselves, which is known also while their data source is not.
-pub fn restarts_itself(set: &Seen<SetFact>) -> bool {
+pub fn restarts_itself(set: &Object<SetFact>) -> bool {
     let [program, seconds] = TIME_LIMIT;
     let template = &set.fact.template;
     template.contains(&limited_exec()) || template.contains(&format!("[{program:?},{seconds:?},"))

@@ -13,7 +13,7 @@ use pki::{PemPair, SecretBytes};
 use serde_json::json;
 use workload::keys::{pair_data, secret_body};
 
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::labels::{Component, Origin};
 use crate::cluster::model::wanted::Wanted;
 
@@ -38,7 +38,7 @@ pub(in crate::cluster) fn kept<'a>(
     origin: &Origin,
     name: &str,
     data: Vec<(String, Vec<u8>)>,
-    claims: impl Iterator<Item = &'a Seen<ClaimFact>>,
+    claims: impl Iterator<Item = &'a Object<ClaimFact>>,
 ) -> DynamicObject {
     let data: BTreeMap<_, _> = data.into_iter().map(|(entry, bytes)| (entry, ByteString(bytes))).collect();
     let body = json!({"type": "Opaque", "data": data});
@@ -48,7 +48,7 @@ pub(in crate::cluster) fn kept<'a>(
 }
 
 /// The reference by which a PVC owns that copy.
-pub(in crate::cluster) fn as_owner(claim: &Seen<ClaimFact>) -> OwnerReference {
+pub(in crate::cluster) fn as_owner(claim: &Object<ClaimFact>) -> OwnerReference {
     OwnerReference {
         api_version: "v1".to_owned(),
         kind: "PersistentVolumeClaim".to_owned(),

@@ -6,7 +6,7 @@ use api::hosted::ServiceType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use crate::cluster::model::facts::{Seen, ServiceFact};
+use crate::cluster::model::facts::{Object, ServiceFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
@@ -57,7 +57,7 @@ pub(super) fn headless(selector: &BTreeMap<String, String>, ports: &[(&str, u16)
 
 /// Adds the node ports that the API server has chosen, if this is that Service. Velero restores only those that a field
 /// manager owns, and kubeconfigs and workers need the same ones.
-pub(crate) fn keep_node_ports(object: &mut DynamicObject, live: &Seen<ServiceFact>) {
+pub(crate) fn keep_node_ports(object: &mut DynamicObject, live: &Object<ServiceFact>) {
     let ports =
         object.data.pointer_mut("/spec/ports").filter(|_| object.metadata.name.as_ref() == Some(&live.name));
     for port in ports.and_then(Value::as_array_mut).into_iter().flatten() {

@@ -26,23 +26,23 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
 
 impl Reader<'_> {
     /// Refuses a new cluster whose data source would lose the database. The observation has only its digest.
-    pub(super) async fn check_place(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    pub(super) async fn check_place(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
-        if database_in_pod::must_be_on_a_volume(seen)
+        if database_in_pod::must_be_on_a_volume(observed)
             && let Ok(Some(Credentials::DataSource(source))) =
-                read_credentials(client, namespace, &seen.spec).await?
-            && let Some(error) = database_in_pod::outside_the_volumes(seen, &source)
+                read_credentials(client, namespace, &observed.spec).await?
+            && let Some(error) = database_in_pod::outside_the_volumes(observed, &source)
         {
-            seen.errors.push(error);
+            observed.errors.push(error);
             // Its Secret may lack the label by which Secrets are watched.
-            seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
+            observed.retry = observed.now.checked_add(SignedDuration::from_mins(1)).ok();
         }
         Ok(())
     }
 
     /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
-    pub(super) fn check_prefix(&self, seen: &mut Observed) {
-        if seen.storage().external_etcd().is_none() || seen.has_run() {
+    pub(super) fn check_prefix(&self, observed: &mut Observed) {
+        if observed.storage().external_etcd().is_none() || observed.has_run() {
             return;
         }
         let (cluster, clusters) = (&*self.reconcile.object, &self.hosted.management.clusters);
@@ -50,8 +50,8 @@ impl Reader<'_> {
         let terms: Vec<_> = terms.iter().map(String::as_str).collect();
         let rivals = clusters.find(|it: &Entry<HostedCluster>| prefixes::terms(&it.fact), &terms);
         if let Some(error) = prefixes::taken(cluster, rivals.iter().map(|entry| &entry.fact)) {
-            seen.errors.push(error);
-            seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
+            observed.errors.push(error);
+            observed.retry = observed.now.checked_add(SignedDuration::from_mins(1)).ok();
         }
     }
 }

@@ -23,13 +23,14 @@ const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
 impl Reader<'_> {
     /// Finds out once whether the volumes of a new cluster could grow later. A class that cannot be read counts as one that can.
-    pub(super) async fn read_storage_class(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if !self_growth::lacks_size(seen) {
+    pub(super) async fn read_storage_class(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if !self_growth::lacks_size(observed) {
             return Ok(());
         }
-        let name = seen.spec.etcd_volume().1.filter(|_| seen.storage().runs_etcd()).map(str::to_owned);
+        let name =
+            observed.spec.etcd_volume().1.filter(|_| observed.storage().runs_etcd()).map(str::to_owned);
         let known = self.remember(|memory| memory.fixed_class.clone()).filter(|(of, _)| *of == name);
-        seen.choice.cannot_expand = if let Some((_, is_fixed)) = known {
+        observed.choice.cannot_expand = if let Some((_, is_fixed)) = known {
             is_fixed
         } else {
             let api = Api::<StorageClass>::all(self.hosted.context.client().clone());
@@ -43,18 +44,19 @@ impl Reader<'_> {
             let class = classes.filter(fits).max_by_key(StorageClass::creation_timestamp);
             class.is_some_and(|class| class.allow_volume_expansion != Some(true))
         };
-        self.remember(|memory| memory.fixed_class = Some((name, seen.choice.cannot_expand)));
+        self.remember(|memory| memory.fixed_class = Some((name, observed.choice.cannot_expand)));
         Ok(())
     }
 
     /// Finds what is in the way of the next step of each growth.
-    pub(super) async fn try_growths(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
+    pub(super) async fn try_growths(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
         let mut refused = Vec::new();
-        for growth in growth::of(seen, &wanted) {
+        for growth in growth::of(observed, &wanted) {
             let message = match growth.stage() {
-                Stage::Requesting => refused_request(seen, &growth, self.reconcile).await?,
-                Stage::ReplacingStatefulSet => match self.foreign_record(seen, &growth.set().name).await? {
+                Stage::Requesting => refused_request(observed, &growth, self.reconcile).await?,
+                Stage::ReplacingStatefulSet => match self.foreign_record(observed, &growth.set().name).await?
+                {
                     None => refused_successor(&growth, &wanted, self.reconcile).await?,
                     message => message,
                 },
@@ -63,16 +65,16 @@ impl Reader<'_> {
             let (set, field) = (growth.set().name.clone(), growth.size.field.to_owned());
             refused.extend(message.map(|message| RefusedExpansion { set, field, message }));
         }
-        seen.refused_expansions = refused;
+        observed.refused_expansions = refused;
         Ok(())
     }
 
-    async fn foreign_record(&self, seen: &Observed, set: &str) -> anyhow::Result<Option<String>> {
-        if replacement::record_of(seen, set).is_some() {
+    async fn foreign_record(&self, observed: &Observed, set: &str) -> anyhow::Result<Option<String>> {
+        if replacement::record_of(observed, set).is_some() {
             return Ok(None);
         }
         let name = names::replaced(set);
-        Ok(self.hosted.read_secret(&seen.origin.namespace, &name).await?.map(|_| {
+        Ok(self.hosted.read_secret(&observed.origin.namespace, &name).await?.map(|_| {
             format!(
                 "StatefulSet {set} cannot be replaced, because Secret {name} has a name that the manager \
                  needs; delete that Secret"
@@ -83,7 +85,7 @@ impl Reader<'_> {
 
 /// Tries the request of each PVC that is about to get one. The API server checks storage class, quotas and limits.
 async fn refused_request(
-    seen: &Observed,
+    observed: &Observed,
     growth: &Growth<'_>,
     reconcile: &Reconcile<HostedCluster>,
 ) -> anyhow::Result<Option<String>> {
@@ -97,7 +99,7 @@ async fn refused_request(
             };
             let (field, size, name) = (growth.size.field, &growth.size.wanted, &claim.name);
             let why = &status.message;
-            return Ok(Some(match seen.spec.max_volume_size().filter(|_| growth.size.is_self_grown) {
+            return Ok(Some(match observed.spec.max_volume_size().filter(|_| growth.size.is_self_grown) {
                 Some((field, _)) => format!(
                     "the database needs {size}, but PVC {name} {class} cannot grow: {why}; allow the \
                      expansion, or set {field} to {:?}",

@@ -4,7 +4,7 @@ use kube::ResourceExt as _;
 use reconcile::{Cache, Served};
 
 use super::Reader;
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::Object;
 use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::{ForeignObject, Observed};
 use crate::cluster::objects::inventory::{Item, Kind};
@@ -15,25 +15,25 @@ impl Reader<'_> {
     /// Finds them, and the objects that are missing. Those that the caches know are not read again.
     pub(super) async fn read_foreign_objects(
         &self,
-        seen: &mut Observed,
+        observed: &mut Observed,
         parts: &[Item],
     ) -> anyhow::Result<()> {
-        let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
-        let routes = wanted.iter().flat_map(|wanted| wanted_routes(wanted, &seen.routes, false));
+        let wanted = observed.spec.routing().and_then(|_| validation::wanted(observed).ok());
+        let routes = wanted.iter().flat_map(|wanted| wanted_routes(wanted, &observed.routes, false));
         let with_cache = |route: Route<'_>| match (route.kind, self.hosted.known_tls_routes()) {
             (routes::Kind::Tls(..), Served::Yes(cache)) => Some((route.name, cache)),
             (routes::Kind::Tls(..), _) => None,
             (routes::Kind::Ingress(_), _) => Some((route.name, self.hosted.ingresses.clone())),
         };
         for (name, cache) in routes.filter_map(with_cache).collect::<Vec<_>>() {
-            self.find(seen, &cache, &name).await?;
+            self.find(observed, &cache, &name).await?;
         }
         for Item { kind, name, .. } in parts {
             match kind {
-                Kind::Service => self.find(seen, &self.hosted.services, name).await?,
-                Kind::ConfigMap => self.find(seen, &self.hosted.config_maps, name).await?,
-                Kind::StatefulSet => self.find(seen, &self.hosted.sets, name).await?,
-                Kind::NetworkPolicy => self.find(seen, &self.hosted.policies, name).await?,
+                Kind::Service => self.find(observed, &self.hosted.services, name).await?,
+                Kind::ConfigMap => self.find(observed, &self.hosted.config_maps, name).await?,
+                Kind::StatefulSet => self.find(observed, &self.hosted.sets, name).await?,
+                Kind::NetworkPolicy => self.find(observed, &self.hosted.policies, name).await?,
                 // Those of users are used, or given way to.
                 Kind::Secret | Kind::PodDisruptionBudget => {}
             }
@@ -44,38 +44,38 @@ impl Reader<'_> {
     /// Notes if nothing has this name, or an object of somebody else.
     async fn find<F: Clone + Send + Sync + 'static>(
         &self,
-        seen: &mut Observed,
+        observed: &mut Observed,
         cache: &Cache<F>,
         name: &str,
     ) -> anyhow::Result<()> {
         let kind = &cache.resource().kind;
         if let Some(entry) = self.reconcile.get_here(cache, name).await? {
-            seen.foreign.extend(foreign_object(&Seen::of(&entry), &seen.origin, kind));
+            observed.foreign.extend(foreign_object(&Object::of(&entry), &observed.origin, kind));
             return Ok(());
         }
         // The watch does not select it: it does not exist, or somebody else has created it.
-        let ask = self.reconcile.found_name_taken() || !seen.is_new();
+        let ask = self.reconcile.found_name_taken() || !observed.is_new();
         let api = self.hosted.api(&self.reconcile.key.namespace, cache.resource());
         let found = if ask { api.get_metadata_opt(name).await? } else { None };
         let Some(found) = found else {
-            seen.absent.push((kind.clone(), name.to_owned()));
+            observed.absent.push((kind.clone(), name.to_owned()));
             return Ok(());
         };
         let labels = found.labels();
         let ours = labels.get("app").is_some_and(|app| app == "k0smotron")
             && labels.get("cluster") == Some(&self.reconcile.key.name);
-        let belongs = found.owner_references().iter().any(|owner| seen.origin.is(&owner.uid));
+        let belongs = found.owner_references().iter().any(|owner| observed.origin.is(&owner.uid));
         if !ours && !belongs {
             let controller = found.owner_references().iter().find(|owner| owner.controller == Some(true));
             let owner = controller.map(|owner| format!("{} {}", owner.kind, owner.name));
-            seen.foreign.push(ForeignObject { object: format!("{kind} {name}"), owner });
+            observed.foreign.push(ForeignObject { object: format!("{kind} {name}"), owner });
         }
         Ok(())
     }
 }
 
 /// The object, if it is somebody else's.
-fn foreign_object<F>(object: &Seen<F>, origin: &Origin, kind: &str) -> Option<ForeignObject> {
+fn foreign_object<F>(object: &Object<F>, origin: &Origin, kind: &str) -> Option<ForeignObject> {
     (!origin.ownership(object).is_writable()).then(|| ForeignObject {
         object: format!("{kind} {}", object.name),
         owner: object.controller.as_ref().and(object.controller_name.clone()),
@@ -83,9 +83,9 @@ fn foreign_object<F>(object: &Seen<F>, origin: &Origin, kind: &str) -> Option<Fo
 }
 
 /// Takes StatefulSets of others out of the observation, so that nothing is derived from them.
-pub(super) fn set_aside(seen: &mut Observed) {
-    for set in [&mut seen.control_plane, &mut seen.etcd] {
-        let taken = set.take_if(|set| !seen.origin.ownership(set).is_writable());
-        seen.foreign.extend(taken.and_then(|set| foreign_object(&set, &seen.origin, "StatefulSet")));
+pub(super) fn set_aside(observed: &mut Observed) {
+    for set in [&mut observed.control_plane, &mut observed.etcd] {
+        let taken = set.take_if(|set| !observed.origin.ownership(set).is_writable());
+        observed.foreign.extend(taken.and_then(|set| foreign_object(&set, &observed.origin, "StatefulSet")));
     }
 }

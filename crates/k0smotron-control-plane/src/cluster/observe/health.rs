@@ -9,28 +9,28 @@ use health::{Component, Replica, Subject};
 use workload::Way;
 
 use super::{Reader, has_control_plane, requests_for};
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Port;
 use crate::cluster::rules::spec::{dynamic_config, validation};
 
 impl Reader<'_> {
-    pub(super) fn read_health(&self, seen: &mut Observed) {
+    pub(super) fn read_health(&self, observed: &mut Observed) {
         let monitors = &self.hosted.management.monitors;
         if monitors.are_on() {
-            seen.health = monitors.follow(&self.reconcile.key, self.subject(seen), seen.now);
+            observed.health = monitors.follow(&self.reconcile.key, self.subject(observed), observed.now);
         }
     }
 
-    fn subject(&self, seen: &Observed) -> Option<Subject> {
+    fn subject(&self, observed: &Observed) -> Option<Subject> {
         let Self { hosted, reconcile } = *self;
-        seen.secret(&seen.names().secret("kubeconfig"))?;
-        let wanted = validation::wanted(seen).ok()?;
+        observed.secret(&observed.names().secret("kubeconfig"))?;
+        let wanted = validation::wanted(observed).ok()?;
         let is_near = hosted.remote.is_none() && hosted.management.workloads.is_inside();
         let (service, port) = (wanted.service_name(), wanted.spec.api_port());
-        let chosen = seen.service(&service).and_then(|it| it.fact.node_port(Port::Api));
+        let chosen = observed.service(&service).and_then(|it| it.fact.node_port(Port::Api));
         let port_in_pod = chosen.filter(|_| wanted.node_ports_are_chosen()).unwrap_or(port);
-        let replica = |pod: &Seen<PodFact>| {
+        let replica = |pod: &Object<PodFact>| {
             let address = pod.fact.ip.as_ref().and_then(|ip| ip.parse().ok()).filter(|_| is_near);
             let ways = address.map(|ip| Way::Pod(SocketAddr::new(ip, port_in_pod))).into_iter().collect();
             Some(Replica {
@@ -40,26 +40,27 @@ impl Reader<'_> {
             })
         };
         let is_dynamic = k0s::dynamic_config_enabled(&wanted.flags);
-        let is_wanted = seen.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
-        let endpoint = seen.status.endpoint.as_ref().filter(|_| is_wanted);
-        let host = format!("{service}.{}.svc", seen.origin.namespace);
-        let is_rolling_out = seen.pods.windows(2).any(|pair| pair[0].fact.revision != pair[1].fact.revision);
+        let is_wanted = observed.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+        let endpoint = observed.status.endpoint.as_ref().filter(|_| is_wanted);
+        let host = format!("{service}.{}.svc", observed.origin.namespace);
+        let is_rolling_out =
+            observed.pods.windows(2).any(|pair| pair[0].fact.revision != pair[1].fact.revision);
         Some(Subject {
             cluster: reconcile.key.clone(),
             way: if is_near { Way::Service { host, port } } else { Way::AsWritten },
-            replicas: seen.pods.iter().filter(|pod| !pod.deleting).filter_map(replica).collect(),
+            replicas: observed.pods.iter().filter(|pod| !pod.deleting).filter_map(replica).collect(),
             components: Component::probed(&wanted.flags, &wanted.config),
-            config: seen.known_config().filter(|_| is_dynamic).map_or_default(|known| known.digest),
+            config: observed.known_config().filter(|_| is_dynamic).map_or_default(|known| known.digest),
             has_konnectivity: !k0s::is_disabled(&wanted.flags, "konnectivity-server"),
             guards_metrics_api: !k0s::is_disabled(&wanted.flags, "metrics-server"),
             expects_nodes: has_control_plane(&reconcile.object)
-                || !requests_for(hosted, &seen.origin.uid).is_empty(),
+                || !requests_for(hosted, &observed.origin.uid).is_empty(),
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
             is_cut_off: false,
             pods: Some(hosted.context.client().clone()),
-            is_proven: is_true(&seen.status.conditions, components_healthy::TYPE)
+            is_proven: is_true(&observed.status.conditions, components_healthy::TYPE)
                 && !is_rolling_out
-                && (!is_dynamic || dynamic_config::with_record(seen, &wanted).is_proven()),
+                && (!is_dynamic || dynamic_config::with_record(observed, &wanted).is_proven()),
         })
     }
 }

@@ -13,7 +13,7 @@ use workload::Reach;
 use super::Reader;
 use crate::cluster::clients::etcd::{Connection, Identity, Keys};
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::MemberList;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -27,29 +27,33 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Reader<'_> {
-    pub(super) async fn read_members(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let Some(wanted) = questions::for_member_list(seen) else { return Ok(()) };
-        let members = self.ask_members(seen, &wanted).await?;
+    pub(super) async fn read_members(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let Some(wanted) = questions::for_member_list(observed) else { return Ok(()) };
+        let members = self.ask_members(observed, &wanted).await?;
         let answered = members.yes().is_some();
-        seen.etcd_tries = self.remember(|memory| {
+        observed.etcd_tries = self.remember(|memory| {
             memory.etcd_tries = if answered { 0 } else { memory.etcd_tries.saturating_add(1) };
             memory.etcd_tries
         });
-        seen.members = Some(members);
+        observed.members = Some(members);
         Ok(())
     }
 
     /// Asks all Ready pods at the same time and takes the first answer. None is outdated, because a member answers
     /// only with a quorum.
-    async fn ask_members(&self, seen: &Observed, wanted: &Wanted<'_>) -> anyhow::Result<Reach<MemberList>> {
-        let Some(identity) = self.hosted.etcd_identity(seen, wanted).await? else {
+    async fn ask_members(
+        &self,
+        observed: &Observed,
+        wanted: &Wanted<'_>,
+    ) -> anyhow::Result<Reach<MemberList>> {
+        let Some(identity) = self.hosted.etcd_identity(observed, wanted).await? else {
             return Ok(Reach::No("the client certificate for etcd does not exist yet".to_owned()));
         };
-        let ask = async |pod: &Seen<PodFact>| {
+        let ask = async |pod: &Object<PodFact>| {
             let answer = async { Connection::to(pod, &identity).await?.members().await };
             answer.await.with_context(|| pod.name.clone())
         };
-        let mut ready = questions::reachable(seen);
+        let mut ready = questions::reachable(observed);
         ready.retain(|pod| pod.fact.ready_since.is_some());
         let first = select_ok(ready.iter().map(|pod| Box::pin(ask(pod))));
         let limit = if self.hosted.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
@@ -65,14 +69,14 @@ impl Hosted {
     /// The manager's client certificate for etcd, once it exists.
     pub(in crate::cluster) async fn etcd_identity(
         &self,
-        seen: &Observed,
+        observed: &Observed,
         wanted: &Wanted<'_>,
     ) -> anyhow::Result<Option<Identity>> {
         let namespace = &wanted.origin.namespace;
         let key = Key::new(namespace, &wanted.origin.name);
         let (own, ca) =
             (EtcdCertificate::Operator.secret(wanted), wanted.certificate_secret(CertificateType::Etcd));
-        let versions = [&own, &ca].map(|name| Some(seen.secret(name)?.version.clone()));
+        let versions = [&own, &ca].map(|name| Some(observed.secret(name)?.version.clone()));
         let mut keys =
             self.remember(&key, |memory| memory.etcd_keys.clone()).filter(|it| it.versions == versions);
         if keys.is_none() {

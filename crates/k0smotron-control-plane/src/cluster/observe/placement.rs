@@ -17,12 +17,12 @@ const ZONE: &str = "topology.kubernetes.io/zone";
 
 impl Reader<'_> {
     /// A hosting cluster need not let the manager read nodes and volumes, so a failure stops no reconcile.
-    pub(super) async fn read_placement(&self, seen: &Observed) -> Placement {
-        let pods = || seen.pods.iter().chain(&seen.etcd_pods).map(|pod| &pod.fact);
-        let is_stuck = pods().any(|pod| pod.ending.as_ref().is_some_and(|(_, at)| *at <= seen.now))
-            || local_volumes::suspects(seen).next().is_some();
+    pub(super) async fn read_placement(&self, observed: &Observed) -> Placement {
+        let pods = || observed.pods.iter().chain(&observed.etcd_pods).map(|pod| &pod.fact);
+        let is_stuck = pods().any(|pod| pod.ending.as_ref().is_some_and(|(_, at)| *at <= observed.now))
+            || local_volumes::suspects(observed).next().is_some();
         // Only the management cluster is sure to allow a watch that just explains a blocked drain.
-        let blocks_drains = self.hosted.remote.is_none() && data_volume::is_in_a_pod(seen);
+        let blocks_drains = self.hosted.remote.is_none() && data_volume::is_in_a_pod(observed);
         if !(is_stuck || blocks_drains || self.hosted.watches_nodes())
             || self.hosted.nodes().filled(std::time::Duration::ZERO).await.is_err()
         {
@@ -48,21 +48,22 @@ impl Reader<'_> {
             has_zones: zones().min() != zones().max(),
             ..Placement::default()
         };
-        for claim in local_volumes::suspects(seen).collect::<Vec<_>>() {
+        for claim in local_volumes::suspects(observed).collect::<Vec<_>>() {
             let volumes = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
             let volume = volumes.get(&claim.fact.volume).await;
-            let node =
-                volume.ok().and_then(|volume| local_volumes::stranded_on(seen, &volume, &all(nodes.clone())));
+            let node = volume
+                .ok()
+                .and_then(|volume| local_volumes::stranded_on(observed, &volume, &all(nodes.clone())));
             placement.stranded_claims.extend(node.map(|node| (claim.name.clone(), node)));
         }
         placement
     }
 
     /// Finds the node to which the only copy of the data is tied. A failure stops the reconcile, which would delete the budget.
-    pub(super) async fn read_local_data(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    pub(super) async fn read_local_data(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (known, mut volumes) = (self.remember(|memory| memory.ties.clone()), BTreeMap::new());
-        let mut ties = Vec::from_iter(only_copy::on_host_path(seen));
-        for (pod, claim) in only_copy::claims(seen).collect::<Vec<_>>() {
+        let mut ties = Vec::from_iter(only_copy::on_host_path(observed));
+        for (pod, claim) in only_copy::claims(observed).collect::<Vec<_>>() {
             let name = &claim.fact.volume;
             let tie = if let Some(tie) = known.get(name) {
                 tie.clone()
@@ -80,7 +81,7 @@ impl Reader<'_> {
             let cache = self.hosted.nodes();
             let nodes = cache.filled(FIRST_LIST).await.map_or_default(|()| all(cache.all()));
             let local = |(pod, tie)| Some((pod, only_copy::local_data(&tie, &nodes)?));
-            seen.placement.local_data = ties.into_iter().filter_map(local).collect();
+            observed.placement.local_data = ties.into_iter().filter_map(local).collect();
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use k8s_openapi::api::storage::v1::CSIDriver;
 use kube::{Api, ResourceExt as _};
 
 use super::Reader;
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::pods::switch;
 
@@ -22,42 +22,42 @@ const ENFORCED_LEVEL: &str = "pod-security.kubernetes.io/enforce";
 
 impl Reader<'_> {
     /// What the namespace means for restricted pods, if it can be read (H-132).
-    pub(super) async fn read_namespace(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if !seen.spec.is_restricted() {
+    pub(super) async fn read_namespace(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if !observed.spec.is_restricted() {
             return Ok(());
         }
-        let delay = if seen.ready() > 0 { RETRY } else { RETRY_SOON };
-        let known = self.remember(|memory| memory.namespace).filter(|(.., at)| seen.now < *at + delay);
+        let delay = if observed.ready() > 0 { RETRY } else { RETRY_SOON };
+        let known = self.remember(|memory| memory.namespace).filter(|(.., at)| observed.now < *at + delay);
         let answer = match known {
             Some(known) => known,
-            None => Box::pin(self.ask_namespace(seen)).await?,
+            None => Box::pin(self.ask_namespace(observed)).await?,
         };
         self.remember(|memory| memory.namespace = Some(answer));
-        (seen.placement.user, seen.placement.refuses_root, _) = answer;
+        (observed.placement.user, observed.placement.refuses_root, _) = answer;
         Ok(())
     }
 
-    async fn ask_namespace(&self, seen: &Observed) -> anyhow::Result<(Option<PodUser>, bool, Timestamp)> {
+    async fn ask_namespace(&self, observed: &Observed) -> anyhow::Result<(Option<PodUser>, bool, Timestamp)> {
         let namespaces = Api::<Namespace>::all(self.hosted.context.client().clone());
-        let found = if_allowed(namespaces.get_metadata_opt(&seen.origin.namespace).await);
+        let found = if_allowed(namespaces.get_metadata_opt(&observed.origin.namespace).await);
         let Some(namespace) = found.context("cannot read the namespace")? else {
-            return Ok((None, false, seen.now));
+            return Ok((None, false, observed.now));
         };
         let user = PodUser::assigned_by(namespace.annotations()).unwrap_or_default();
-        let claims = seen.claims.iter().filter(|claim| !claim.fact.volume.is_empty()).collect();
+        let claims = observed.claims.iter().filter(|claim| !claim.fact.volume.is_empty()).collect();
         // The recorded IDs stay while new ones would cost the data.
-        let costs_data = switch::has_pods_of_another_user(seen, user)
-            && (switch::data_ends_with_pod(seen)
-                || self.volume_against_switch(seen, claims).await?.is_some());
+        let costs_data = switch::has_pods_of_another_user(observed, user)
+            && (switch::data_ends_with_pod(observed)
+                || self.volume_against_switch(observed, claims).await?.is_some());
         let refuses_root = namespace.labels().get(ENFORCED_LEVEL).is_some_and(|level| level == "restricted");
-        Ok(((!costs_data).then_some(user), refuses_root, seen.now))
+        Ok(((!costs_data).then_some(user), refuses_root, observed.now))
     }
 
     /// An error if the volume of one of these PVCs would keep the pods of another user out (H-134).
     pub(super) async fn volume_against_switch(
         &self,
-        seen: &Observed,
-        claims: Vec<&Seen<ClaimFact>>,
+        observed: &Observed,
+        claims: Vec<&Object<ClaimFact>>,
     ) -> anyhow::Result<Option<ValidationError>> {
         let volumes = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
         for claim in claims {
@@ -65,7 +65,7 @@ impl Reader<'_> {
             let volume = found.with_context(|| format!("cannot read the volume of PVC {}", claim.name))?;
             let Some(volume) = volume.and_then(|it| it.spec) else { continue };
             let policy = self.fs_group_policy(volume.csi.as_ref().map(|csi| &*csi.driver)).await?;
-            if let Some(error) = switch::volume_error(seen, &claim.name, &volume, policy.as_deref()) {
+            if let Some(error) = switch::volume_error(observed, &claim.name, &volume, policy.as_deref()) {
                 return Ok(Some(error));
             }
         }

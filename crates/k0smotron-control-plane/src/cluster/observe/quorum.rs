@@ -6,26 +6,27 @@ use futures::future::join_all;
 
 use super::Reader;
 use crate::cluster::clients::etcd::{Connection, Identity};
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::etcd::{questions, survivor};
 use crate::cluster::rules::spec::validation;
 
 impl Reader<'_> {
-    pub(super) async fn read_survivors(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let lacks_record = survivor::lacks_record(seen);
-        if !lacks_record && !survivor::is_looked_for(seen) {
+    pub(super) async fn read_survivors(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let lacks_record = survivor::lacks_record(observed);
+        if !lacks_record && !survivor::is_looked_for(observed) {
             return Ok(());
         }
-        let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
-        let identity = self.hosted.etcd_identity(seen, &wanted).await?;
-        let mut running = questions::reachable(seen);
+        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
+        let identity = self.hosted.etcd_identity(observed, &wanted).await?;
+        let mut running = questions::reachable(observed);
         running.retain(|pod| pod.fact.running_since.is_some());
         if lacks_record {
             let lists = answers(&running, identity.as_ref(), Connection::known_members).await;
-            seen.recovery.quorum.views = lists.into_iter().map(|(pod, list)| (pod, list.members)).collect();
+            observed.recovery.quorum.views =
+                lists.into_iter().map(|(pod, list)| (pod, list.members)).collect();
         } else {
-            seen.recovery.quorum.answers =
+            observed.recovery.quorum.answers =
                 Some(answers(&running, identity.as_ref(), Connection::progress).await);
         }
         Ok(())
@@ -34,9 +35,9 @@ impl Reader<'_> {
 
 /// Asks all pods at the same time, and returns the answers by their names.
 async fn answers<'a, T, F: Future<Output = anyhow::Result<T>>>(
-    pods: &[&'a Seen<PodFact>],
+    pods: &[&'a Object<PodFact>],
     identity: Option<&'a Identity>,
-    ask: fn(&'a Seen<PodFact>, &'a Identity) -> F,
+    ask: fn(&'a Object<PodFact>, &'a Identity) -> F,
 ) -> BTreeMap<String, T> {
     let Some(identity) = identity else { return BTreeMap::new() };
     let questions: Vec<_> = pods.iter().map(|pod| ask(pod, identity)).collect();

@@ -21,10 +21,10 @@ use crate::cluster::rules::recovery::request;
 use crate::cluster::rules::spec::validation;
 
 /// The Secrets that the target of a move needs, if clusterctl moves this cluster at all.
-pub(super) fn secrets_to_move(cluster: &HostedCluster, seen: &Observed) -> Option<BTreeSet<String>> {
-    let data_moves = has_control_plane(cluster) && seen.spec.hosting_kubeconfig().is_none();
-    let backup = seen.spec.backup.as_ref().filter(|it| data_moves && it.errors().is_empty())?;
-    let names = match seen.saved_as().and_then(|name| seen.stored(name)) {
+pub(super) fn secrets_to_move(cluster: &HostedCluster, observed: &Observed) -> Option<BTreeSet<String>> {
+    let data_moves = has_control_plane(cluster) && observed.spec.hosting_kubeconfig().is_none();
+    let backup = observed.spec.backup.as_ref().filter(|it| data_moves && it.errors().is_empty())?;
+    let names = match observed.saved_as().and_then(|name| observed.stored(name)) {
         Some(stored) => [&stored.encryption_secret_name, &stored.s3.secret_name],
         None => [&backup.encryption_secret_name, &backup.s3.secret_name],
     };
@@ -36,49 +36,49 @@ pub(in crate::cluster) fn has_control_plane(cluster: &HostedCluster) -> bool {
 }
 
 impl Reader<'_> {
-    pub(super) async fn read_recovery(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    pub(super) async fn read_recovery(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (snapshots, key) = (&self.hosted.management.snapshots, &self.reconcile.key);
-        let data_id = seen.data_record().map(|record| record.id.clone());
-        seen.recovery.backup_ready =
+        let data_id = observed.data_record().map(|record| record.id.clone());
+        observed.recovery.backup_ready =
             snapshots.backup_ready(&*self.reconcile.object, data_id.as_deref()).await;
-        if seen.data_record().is_none() && !inventory::needs_data_record(&seen.spec) {
+        if observed.data_record().is_none() && !inventory::needs_data_record(&observed.spec) {
             return Ok(());
         }
         self.remember(|memory| memory.data_id = data_id);
-        let record = seen.data_record().cloned().unwrap_or_default();
-        let asked = seen.spec.snapshot_to_restore().map(str::to_owned);
+        let record = observed.data_record().cloned().unwrap_or_default();
+        let asked = observed.spec.snapshot_to_restore().map(str::to_owned);
         // This Snapshot has the former endpoint for the message about spec.restore, and the version for the upgrade check.
-        let moved_with = record.moved_with.filter(|_| asked.is_some() || seen.status.version.is_none());
+        let moved_with = record.moved_with.filter(|_| asked.is_some() || observed.status.version.is_none());
         for name in [asked.clone(), record.snapshot, record.final_snapshot, moved_with].into_iter().flatten()
         {
             match snapshots.get(self.reconcile, &name).await {
                 // A cluster that runs is maintained even if Snapshots cannot be read, which BackupReady reports.
                 Err(_) if record.phase == DataPhase::Serving => {}
-                found => seen.recovery.snapshots.extend(found?.map(|it| (name, it))),
+                found => observed.recovery.snapshots.extend(found?.map(|it| (name, it))),
             }
         }
-        seen.recovery.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
-        seen.recovery.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
-        let may_begin = request::keeps_down(seen);
-        let snapshot = asked.as_ref().and_then(|name| seen.recovery.snapshots.get(name));
-        seen.recovery.has_twin =
-            asked.filter(|_| may_begin).and_then(|name| seen.stored(&name)).is_some_and(|stored| {
+        observed.recovery.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
+        observed.recovery.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
+        let may_begin = request::keeps_down(observed);
+        let snapshot = asked.as_ref().and_then(|name| observed.recovery.snapshots.get(name));
+        observed.recovery.has_twin =
+            asked.filter(|_| may_begin).and_then(|name| observed.stored(&name)).is_some_and(|stored| {
                 let records = self.hosted.data_records(&stored.data_id);
-                records.iter().any(|map| seen.data_map().is_none_or(|own| own.uid != map.uid()))
+                records.iter().any(|map| observed.data_map().is_none_or(|own| own.uid != map.uid()))
                     || snapshot.is_some_and(|it| self.hosted.has_distant_twin(key, it))
             });
-        let missing_right = self.read_rights(seen).await;
-        if !seen.recovery.jobs_are_forbidden {
-            self.read_jobs(seen).await?;
+        let missing_right = self.read_rights(observed).await;
+        if !observed.recovery.jobs_are_forbidden {
+            self.read_jobs(observed).await?;
         }
-        self.read_move(seen).await?;
-        let target = request::target(seen).filter(|_| validation::wanted(seen).is_ok());
-        if let Some(name) = target.filter(|name| seen.stored(name).is_some()) {
+        self.read_move(observed).await?;
+        let target = request::target(observed).filter(|_| validation::wanted(observed).is_ok());
+        if let Some(name) = target.filter(|name| observed.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
             let opened = missing_right.map_or(opened, Err);
-            seen.recovery.keyring =
+            observed.recovery.keyring =
                 opened.as_ref().ok().and_then(|it| Some(it.keyring.as_ref()?.fact().clone()));
-            seen.recovery.keys = Some(opened.map(|opened| {
+            observed.recovery.keys = Some(opened.map(|opened| {
                 let digest = |ca: &String| Some((ca.clone(), sealed_digest(&opened.keys, ca)?));
                 opened.keys.cluster.keys().filter_map(digest).collect()
             }));
@@ -86,68 +86,70 @@ impl Reader<'_> {
         Ok(())
     }
 
-    pub(super) async fn read_before(&self, seen: &mut Observed) {
+    pub(super) async fn read_before(&self, observed: &mut Observed) {
         let snapshots = &self.hosted.management.snapshots;
-        seen.recovery.before = snapshots.before(&*self.reconcile.object, seen.spec.backup.as_ref()).await;
+        observed.recovery.before =
+            snapshots.before(&*self.reconcile.object, observed.spec.backup.as_ref()).await;
     }
 
-    pub(super) async fn read_pending_snapshot(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let rotates =
-            |ring: &pki::KeyringFact| !ring.rewritten || seen.spec.key_generation() > Some(ring.generation);
-        let waits = seen.keyring().is_some_and(rotates) || switch::hands_over_sqlite(seen);
-        if waits && (seen.spec.backup.is_some() || seen.data_record().is_some()) {
-            seen.recovery.pending =
+    pub(super) async fn read_pending_snapshot(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let rotates = |ring: &pki::KeyringFact| {
+            !ring.rewritten || observed.spec.key_generation() > Some(ring.generation)
+        };
+        let waits = observed.keyring().is_some_and(rotates) || switch::hands_over_sqlite(observed);
+        if waits && (observed.spec.backup.is_some() || observed.data_record().is_some()) {
+            observed.recovery.pending =
                 self.hosted.management.snapshots.pending(self.reconcile, &self.reconcile.key.name).await?;
         }
         Ok(())
     }
 
     /// The right that the kubeconfig of a hosting cluster lacks. All but backups and restores work without it (H-130).
-    async fn read_rights(&self, seen: &mut Observed) -> Option<String> {
+    async fn read_rights(&self, observed: &mut Observed) -> Option<String> {
         self.hosted.remote.as_ref()?;
         let snapshots = self.hosted.snapshots();
         let Some(why) = snapshots.missing_right_to_watch().await else {
-            request::target(seen)?;
-            return snapshots.missing_right_to_restore(&seen.origin.namespace).await;
+            request::target(observed)?;
+            return snapshots.missing_right_to_restore(&observed.origin.namespace).await;
         };
-        seen.recovery.jobs_are_forbidden = true;
-        if let Some(condition) = &mut seen.recovery.backup_ready {
+        observed.recovery.jobs_are_forbidden = true;
+        if let Some(condition) = &mut observed.recovery.backup_ready {
             *condition = Condition::new(backup_ready::TYPE, false, backup_ready::SNAPSHOTS_UNAVAILABLE, &why);
         }
         Some(why)
     }
 
-    async fn read_jobs(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    async fn read_jobs(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (snapshots, key) = (self.hosted.snapshots(), &self.reconcile.key);
-        let owner = seen.origin.root_owner.as_ref().unwrap_or(&seen.origin.uid);
+        let owner = observed.origin.root_owner.as_ref().unwrap_or(&observed.origin.uid);
         let (known, mut failed) = (self.remember(|memory| memory.failed_jobs.clone()), BTreeMap::new());
         for name in snapshots.job_names(&key.namespace, owner) {
             let Some(job) = snapshots.job(self.reconcile, &name).await? else { continue };
             let failed_since = matches!(job.outcome, Outcome::Failed(_))
-                .then(|| known.get(&job.uid).copied().unwrap_or(seen.now));
+                .then(|| known.get(&job.uid).copied().unwrap_or(observed.now));
             failed.extend(failed_since.map(|since| (job.uid.clone(), since)));
-            seen.recovery.jobs.push(JobFact { name, uid: job.uid, outcome: job.outcome, failed_since });
+            observed.recovery.jobs.push(JobFact { name, uid: job.uid, outcome: job.outcome, failed_since });
         }
         self.remember(|memory| memory.failed_jobs = failed);
         Ok(())
     }
 
-    async fn read_move(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    async fn read_move(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
-        let Some(names) = secrets_to_move(&self.reconcile.object, seen) else { return Ok(()) };
-        let unmovable = seen.recovery.unmovable.insert(Vec::new());
+        let Some(names) = secrets_to_move(&self.reconcile.object, observed) else { return Ok(()) };
+        let unmovable = observed.recovery.unmovable.insert(Vec::new());
         for name in names {
             let found = Api::<Secret>::namespaced(client.clone(), namespace).get_metadata_opt(&name).await?;
             unmovable.extend(found.is_none_or(|it| !it.labels().contains_key(LABEL_MOVE)).then_some(name));
         }
         // clusterctl creates the record after this Cluster, and copies it after the pause.
-        let is_critical = seen
+        let is_critical = observed
             .data_record()
             .is_none_or(|record| record.phase == DataPhase::Stopped && self.reconcile.reads == Reads::Live);
-        if let Some(name) = seen.origin.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
+        if let Some(name) = observed.origin.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
             let cluster =
                 Api::<cluster_api::Cluster>::namespaced(client.clone(), namespace).get_opt(name).await?;
-            seen.recovery.is_paused = cluster.is_some_and(|it| it.spec.paused == Some(true));
+            observed.recovery.is_paused = cluster.is_some_and(|it| it.spec.paused == Some(true));
         }
         Ok(())
     }

@@ -13,19 +13,19 @@ use crate::cluster::rules::spec::accepted;
 use crate::cluster::situation::Situation;
 
 impl Reader<'_> {
-    pub(super) async fn try_missing_pods(&self, seen: &Observed) -> Option<MissingPods> {
+    pub(super) async fn try_missing_pods(&self, observed: &Observed) -> Option<MissingPods> {
         let known = self.remember(|memory| memory.missing_pods.take());
-        let (mut state, to_try) = missing::track(seen, known)?;
+        let (mut state, to_try) = missing::track(observed, known)?;
         for pod in to_try {
             // This only explains, so a failure must not stop the reconcile.
-            if let Some(claim) = pod.claim(seen)
+            if let Some(claim) = pod.claim(observed)
                 && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&claim).await
             {
-                state.refusals.extend(pod.explain_claim(seen, Some(&status.message)));
-            } else if let Some(object) = pod.object(seen)
+                state.refusals.extend(pod.explain_claim(observed, Some(&status.message)));
+            } else if let Some(object) = pod.object(observed)
                 && let Ok(refusal) = self.reconcile.refusal_of_creation(&object).await
             {
-                pod.note(seen, refusal.as_ref().map(|status| &*status.message), &mut state);
+                pod.note(observed, refusal.as_ref().map(|status| &*status.message), &mut state);
                 // A webhook that does not answer says nothing about the pod template.
                 if refusal.is_some_and(|status| !super::trial::is_refusal(&status)) {
                     state.answers.clear();
@@ -37,25 +37,25 @@ impl Reader<'_> {
     }
 
     /// Which variant of the pod that should try a new image is admitted, or why none is (H-142).
-    pub(super) async fn try_image_check(&self, seen: &Observed) -> Option<(usize, Option<String>)> {
-        let check = accepted::is_changing(seen).then(|| Situation::of(seen).ok()?.image_check)??;
+    pub(super) async fn try_image_check(&self, observed: &Observed) -> Option<(usize, Option<String>)> {
+        let check = accepted::is_changing(observed).then(|| Situation::of(observed).ok()?.image_check)??;
         let pods: Vec<_> =
             (check.state == State::Due).then_some(&check.variants)?.iter().map(|it| json!(it)).collect();
-        Some(reconcile::first_admitted(self.hosted.context.client(), &seen.origin.namespace, &pods).await)
+        Some(reconcile::first_admitted(self.hosted.context.client(), &observed.origin.namespace, &pods).await)
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.
-    pub(super) async fn try_successor(&self, seen: &mut Observed) {
+    pub(super) async fn try_successor(&self, observed: &mut Observed) {
         let mut refused = self.remember(|memory| memory.refused_successors.clone());
-        refused.retain(|known| known.still_counts(seen));
-        seen.refused_successors = refused;
+        refused.retain(|known| known.still_counts(observed));
+        observed.refused_successors = refused;
         if self.reconcile.reads == Reads::Live
-            && let Some(pod) = decide::successor(seen)
-            && let Some(object) = pod.object(seen)
+            && let Some(pod) = decide::successor(observed)
+            && let Some(object) = pod.object(observed)
             && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&object).await
         {
-            seen.refused_successors.extend(pod.lasting_refusal(seen, &status.message));
+            observed.refused_successors.extend(pod.lasting_refusal(observed, &status.message));
         }
-        self.remember(|memory| memory.refused_successors.clone_from(&seen.refused_successors));
+        self.remember(|memory| memory.refused_successors.clone_from(&observed.refused_successors));
     }
 }

@@ -15,27 +15,27 @@ use crate::cluster::situation::Situation;
 
 impl Reader<'_> {
     /// Reads what the choice of the spec depends on: its routes, its data source, a dry run, and the record.
-    pub(super) async fn choose_spec(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if let Some(own) = followed::without_go_additions(seen) {
-            (seen.spec, seen.errors) = own;
+    pub(super) async fn choose_spec(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if let Some(own) = followed::without_go_additions(observed) {
+            (observed.spec, observed.errors) = own;
         }
-        self.read_routes(seen).await?;
-        self.check_prefix(seen);
+        self.read_routes(observed).await?;
+        self.check_prefix(observed);
         let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
         // The name of a Secret becomes a part of a URL.
-        let is_readable = seen.errors.is_empty();
+        let is_readable = observed.errors.is_empty();
         if is_readable {
-            seen.source = read_source(client, namespace, &seen.spec).await?;
+            observed.source = read_source(client, namespace, &observed.spec).await?;
         }
-        data_volume::fill_in(seen);
-        self.check_place(seen).await?;
-        self.read_namespace(seen).await?;
-        if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
+        data_volume::fill_in(observed);
+        self.check_place(observed).await?;
+        self.read_namespace(observed).await?;
+        if accepted::record_of(observed).is_none() || recognition::is_due(observed) {
             return Ok(());
         }
-        let mut errors = validation::errors(seen);
-        if seen.spec.key_generation().is_some()
-            && seen.keyring().is_none()
+        let mut errors = validation::errors(observed);
+        if observed.spec.key_generation().is_some()
+            && observed.keyring().is_none()
             && self.recorded_spec().await?.is_some_and(|it| it.own_encryption_flag())
         {
             let remedy = "cannot replace your own encryption-provider-config, because the manager lacks its keys; \
@@ -44,8 +44,8 @@ impl Reader<'_> {
         }
         let mut retry = None;
         if errors.is_empty()
-            && !accepted::is_recorded(seen)
-            && let Some(trial) = self.try_spec(seen).await?
+            && !accepted::is_recorded(observed)
+            && let Some(trial) = self.try_spec(observed).await?
         {
             retry = Some(trial.until);
             errors.extend(trial.refusal);
@@ -53,24 +53,24 @@ impl Reader<'_> {
         if !errors.is_empty()
             && let Some(accepted) = self.recorded_spec().await?
         {
-            let is_read = is_readable && accepted.storage == seen.spec.storage;
-            (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
+            let is_read = is_readable && accepted.storage == observed.spec.storage;
+            (observed.spec, observed.followed) = followed::last_valid(observed, accepted, errors, retry);
             if !is_read {
-                seen.source = read_source(client, namespace, &seen.spec).await?;
+                observed.source = read_source(client, namespace, &observed.spec).await?;
             }
-            data_volume::fill_in(seen);
-            self.read_namespace(seen).await?;
+            data_volume::fill_in(observed);
+            self.read_namespace(observed).await?;
         }
         Ok(())
     }
 
     /// Takes the address and the ports of the API from the recorded spec while pods get no new template. These pods
     /// keep their ports and certificates, so the Service must still lead to them.
-    pub(super) async fn keep_address_of_held_back_pods(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if Situation::holds_address(seen)
+    pub(super) async fn keep_address_of_held_back_pods(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if Situation::holds_address(observed)
             && let Some(accepted) = self.recorded_spec().await?
         {
-            followed::hold_address(seen, accepted);
+            followed::hold_address(observed, accepted);
         }
         Ok(())
     }
@@ -83,20 +83,20 @@ impl Reader<'_> {
     }
 
     /// Tries the routes. A running cluster keeps its recorded address until new ones work.
-    pub(super) async fn try_routes(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if seen.spec.routing().is_none() {
+    pub(super) async fn try_routes(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if observed.spec.routing().is_none() {
             self.remember(|memory| memory.attempt = None);
             return Ok(());
         }
-        let may_move = accepted::is_changing(seen);
+        let may_move = accepted::is_changing(observed);
         let recorded = if may_move { self.recorded_spec().await? } else { None };
-        let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
-        seen.routes.attempt = self.shake_hands(seen, former.is_some()).await?;
+        let former = recorded.filter(|recorded| address(recorded) != address(&observed.spec));
+        observed.routes.attempt = self.shake_hands(observed, former.is_some()).await?;
         if let Some(former) = former {
-            seen.routes.next = Some(Box::new(seen.spec.clone()));
-            match routing::why_not_move(seen) {
-                Some(_) => seen.spec = followed::with_address_of(&seen.spec, former),
-                None => seen.routes.next = None,
+            observed.routes.next = Some(Box::new(observed.spec.clone()));
+            match routing::why_not_move(observed) {
+                Some(_) => observed.spec = followed::with_address_of(&observed.spec, former),
+                None => observed.routes.next = None,
             }
         }
         Ok(())

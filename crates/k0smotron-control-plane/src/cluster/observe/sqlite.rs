@@ -12,16 +12,17 @@ use crate::cluster::model::space::Usage;
 use crate::cluster::rules::storage::space;
 
 impl Reader<'_> {
-    pub(super) async fn measure_sqlite(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let is_due = seen.space.again.is_none() && seen.ready() > 0 && seen.known_config().is_some();
-        let Some(limit) = space::sqlite_limit(seen).filter(|_| is_due) else { return Ok(()) };
+    pub(super) async fn measure_sqlite(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        let is_due =
+            observed.space.again.is_none() && observed.ready() > 0 && observed.known_config().is_some();
+        let Some(limit) = space::sqlite_limit(observed).filter(|_| is_due) else { return Ok(()) };
         let mut client = self.remember(|memory| memory.workload.take());
         if client.is_none() {
             client = self.hosted.management.workloads.of(&self.reconcile.key, true).await?.yes().cloned();
         }
-        if let Some(at) = space::sqlite_settles(seen) {
+        if let Some(at) = space::sqlite_settles(observed) {
             self.remember(|memory| memory.workload = client);
-            seen.space.again = Some(at);
+            observed.space.again = Some(at);
             return Ok(());
         }
         let mut usage = None;
@@ -32,8 +33,8 @@ impl Reader<'_> {
             client = answer.yes().map(|_| asked);
         }
         self.remember(|memory| memory.workload = client);
-        seen.space.again = space::next_measurement(seen, usage);
-        seen.space.usage = usage.or(seen.space.usage);
+        observed.space.again = space::next_measurement(observed, usage);
+        observed.space.usage = usage.or(observed.space.usage);
         Ok(())
     }
 }

@@ -27,54 +27,56 @@ const RETRY: SignedDuration = SignedDuration::from_mins(5);
 /// The same if the cause often ends soon: a taken node port, a missing pull secret, or a webhook that does not answer.
 const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 
-fn revision(seen: &Observed) -> Revision {
-    let mut annotations = seen.origin.service_annotations();
-    annotations.extend(former_service_annotations(&seen.origin.annotations));
-    (seen.generation, annotations)
+fn revision(observed: &Observed) -> Revision {
+    let mut annotations = observed.origin.service_annotations();
+    annotations.extend(former_service_annotations(&observed.origin.annotations));
+    (observed.generation, annotations)
 }
 
 impl Reader<'_> {
     /// Tries a spec, unless the last answer still counts.
-    pub(super) async fn try_spec(&self, seen: &Observed) -> anyhow::Result<Option<Trial>> {
+    pub(super) async fn try_spec(&self, observed: &Observed) -> anyhow::Result<Option<Trial>> {
         let known = self.remember(|memory| memory.trial.clone());
-        if let Some(known) = known.filter(|known| known.of == revision(seen) && known.until > seen.now) {
+        if let Some(known) =
+            known.filter(|known| known.of == revision(observed) && known.until > observed.now)
+        {
             return Ok(Some(known));
         }
-        let Ok(wanted) = wanted(seen) else { return Ok(None) };
+        let Ok(wanted) = wanted(observed) else { return Ok(None) };
         if let Some(error) =
-            Box::pin(self.volume_against_switch(seen, switch::claims_to_hand_over(seen))).await?
+            Box::pin(self.volume_against_switch(observed, switch::claims_to_hand_over(observed))).await?
         {
-            return Ok(Some(self.hosted.remember_trial(seen, Some(error), RETRY)));
+            return Ok(Some(self.hosted.remember_trial(observed, Some(error), RETRY)));
         }
-        for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
+        for Customised { object, .. } in preview::objects(observed, &wanted).unwrap_or_default() {
             let sources = customise::sources(&wanted, &object);
             let mut refusal = self.reconcile.refusal(&object).await?;
-            let is_at_risk = sources.is_some() || preview::replaces_pods(seen, &wanted, &object);
+            let is_at_risk = sources.is_some() || preview::replaces_pods(observed, &wanted, &object);
             if let Some(pod) = preview::pod_of(&object).filter(|_| is_at_risk && refusal.is_none()) {
                 let answer = self.reconcile.refusal_of_creation(&pod).await?;
-                refusal = answer.filter(|it| preview::is_lasting(seen, &wanted, &object, &it.message));
+                refusal = answer.filter(|it| preview::is_lasting(observed, &wanted, &object, &it.message));
             }
             if let Some(status) = refusal {
-                return Ok(Some(self.hosted.remember_refusal(seen, &status, sources).await));
+                return Ok(Some(self.hosted.remember_refusal(observed, &status, sources).await));
             }
-            if let Some(error) = self.missing_pull_secret(seen, &object, sources.as_deref()).await? {
-                return Ok(Some(self.hosted.remember_trial(seen, Some(error), RETRY_SOON)));
+            if let Some(error) = self.missing_pull_secret(observed, &object, sources.as_deref()).await? {
+                return Ok(Some(self.hosted.remember_trial(observed, Some(error), RETRY_SOON)));
             }
         }
-        Ok(Some(self.hosted.remember_trial(seen, None, RETRY)))
+        Ok(Some(self.hosted.remember_trial(observed, None, RETRY)))
     }
 
     /// The API server accepts pods whose pull secret is missing, but they may not start after the former ones have stopped.
     async fn missing_pull_secret(
         &self,
-        seen: &Observed,
+        observed: &Observed,
         object: &DynamicObject,
         sources: Option<&str>,
     ) -> anyhow::Result<Option<ValidationError>> {
-        let Some(live) = seen.sets().find(|set| Some(&set.name) == object.metadata.name.as_ref()) else {
+        let Some(live) = observed.sets().find(|set| Some(&set.name) == object.metadata.name.as_ref()) else {
             return Ok(None);
         };
-        let (namespace, live) = (&seen.origin.namespace, live.fact.template());
+        let (namespace, live) = (&observed.origin.namespace, live.fact.template());
         let [new, known] =
             [&object.data["spec"]["template"], &live].map(|pod| names(&pod["spec"]["imagePullSecrets"]));
         for name in new.difference(&known) {
@@ -84,7 +86,7 @@ impl Reader<'_> {
                     "the pull secret {name} does not exist; create it in namespace {namespace}{place}"
                 );
                 return Ok(Some(ValidationError::new(
-                    field_with_pull_secret(seen, name).or(sources).unwrap_or("spec"),
+                    field_with_pull_secret(observed, name).or(sources).unwrap_or("spec"),
                     "",
                     remedy,
                 )));
@@ -99,11 +101,11 @@ impl Hosted {
     /// that change it.
     pub(in crate::cluster) async fn remember_refusal(
         &self,
-        seen: &Observed,
+        observed: &Observed,
         status: &Status,
         sources: Option<String>,
     ) -> Trial {
-        let origin = &seen.origin;
+        let origin = &observed.origin;
         let port = workload::taken_node_port(&status.message);
         let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
         let error = if let Some(port) = port {
@@ -111,7 +113,7 @@ impl Hosted {
             let message = format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
             ValidationError::new("spec.service", "", message)
         } else {
-            let remedy = switch::remedy(seen, seen.spec.is_restricted(), &status.message);
+            let remedy = switch::remedy(observed, observed.spec.is_restricted(), &status.message);
             let of_label = "set a required label in metadata.labels, and for pods in the podTemplate";
             let is_of_label = status.message.contains("denied") && status.message.contains("label");
             let remedy = remedy.or(is_of_label.then_some(of_label));
@@ -120,28 +122,28 @@ impl Hosted {
                 format!("the API server refuses an object generated from it: {}{remedy}", status.message);
             ValidationError::new(sources.as_deref().unwrap_or("spec"), "", message)
         };
-        self.remember_trial(seen, Some(error), delay)
+        self.remember_trial(observed, Some(error), delay)
     }
 
     fn remember_trial(
         &self,
-        seen: &Observed,
+        observed: &Observed,
         refusal: Option<ValidationError>,
         delay: SignedDuration,
     ) -> Trial {
-        let until = seen.now.checked_add(delay).unwrap_or(seen.now);
-        let trial = Trial { of: revision(seen), refusal, until };
-        let key = Key::new(&*seen.origin.namespace, &*seen.origin.name);
+        let until = observed.now.checked_add(delay).unwrap_or(observed.now);
+        let trial = Trial { of: revision(observed), refusal, until };
+        let key = Key::new(&*observed.origin.namespace, &*observed.origin.name);
         self.remember(&key, |memory| memory.trial = Some(trial.clone()));
         trial
     }
 }
 
 /// The field that names a pull secret, unless only a patch does.
-fn field_with_pull_secret(seen: &Observed, name: &str) -> Option<&'static str> {
+fn field_with_pull_secret(observed: &Observed, name: &str) -> Option<&'static str> {
     let fields = [
-        ("spec.podTemplate.spec.imagePullSecrets", seen.spec.pull_secrets()),
-        ("spec.storage.etcd.podTemplate.spec.imagePullSecrets", seen.spec.etcd_pull_secrets()),
+        ("spec.podTemplate.spec.imagePullSecrets", observed.spec.pull_secrets()),
+        ("spec.storage.etcd.podTemplate.spec.imagePullSecrets", observed.spec.etcd_pull_secrets()),
     ];
     fields.into_iter().find_map(|(field, secrets)| names(secrets?).contains(name).then_some(field))
 }

@@ -15,42 +15,43 @@ use crate::cluster::rules::spec::dynamic_config::in_force;
 const MAX_TRIES: u32 = 5;
 
 impl Reader<'_> {
-    pub(super) async fn read_workload_cluster(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        if seen.ready() == 0 || seen.secret(&seen.names().secret("kubeconfig")).is_none() {
+    pub(super) async fn read_workload_cluster(&self, observed: &mut Observed) -> anyhow::Result<()> {
+        if observed.ready() == 0 || observed.secret(&observed.names().secret("kubeconfig")).is_none() {
             return Ok(());
         }
-        let image = seen.control_plane.as_ref().and_then(|set| set.fact.image());
+        let image = observed.control_plane.as_ref().and_then(|set| set.fact.image());
         let running = Running {
             image: image.as_deref(),
-            version: seen.status.version.as_deref(),
+            version: observed.status.version.as_deref(),
             ..Running::default()
         };
-        let Ok(wanted) = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator) else {
+        let Ok(wanted) = Wanted::of(observed.origin.clone(), &observed.spec, &running, &observed.operator)
+        else {
             return Ok(());
         };
-        let known = seen.known_config();
+        let known = observed.known_config();
         let identity = known.as_ref().is_none_or(|known| known.workload_uid.is_none());
         // No replica was Ready before, so it may be another cluster now, for example one from a backup.
         // The question stays open until it is answered.
         let dynamic = k0s::dynamic_config_enabled(&wanted.flags);
         let returned = self.remember(|memory| {
-            memory.returned |= seen.status.ready_replicas.unwrap_or_default() == 0;
+            memory.returned |= observed.status.ready_replicas.unwrap_or_default() == 0;
             memory.returned
         });
-        let digest = in_force(seen, &wanted).1;
-        let agent_port = chosen_agent_port(seen, &wanted);
+        let digest = in_force(observed, &wanted).1;
+        let agent_port = chosen_agent_port(observed, &wanted);
         let differs =
             known.as_ref().is_none_or(|known| known.digest != digest || known.agent_port != agent_port)
-                || seen.push_failure(&digest).is_some();
-        let differs = dynamic && differs && !seen.push_waits(&digest);
-        let kubelets = needs_kubelets(seen, &wanted);
+                || observed.push_failure(&digest).is_some();
+        let differs = dynamic && differs && !observed.push_waits(&digest);
+        let kubelets = needs_kubelets(observed, &wanted);
         if !kubelets {
             self.remember(|memory| memory.nodes_unknown_since = None);
         }
         if !identity && !returned && !differs && !kubelets {
             return Ok(());
         }
-        let ready = seen.ready();
+        let ready = observed.ready();
         let tries = self.remember(|memory| {
             if memory.workload_tries.0 != ready {
                 memory.workload_tries = (ready, 0);
@@ -63,19 +64,19 @@ impl Reader<'_> {
             return Ok(());
         }
         let answer = self.ask_workload_cluster(kubelets).await?;
-        seen.workload_tries = tries;
+        observed.workload_tries = tries;
         let known_uid = known.and_then(|known| known.workload_uid);
-        seen.nodes_unknown_since = self.remember(|memory| {
+        observed.nodes_unknown_since = self.remember(|memory| {
             if let Some(facts) = answer.yes() {
                 (memory.workload_tries, memory.nodes_unknown_since) = ((ready, 0), None);
                 // Another cluster needs the configuration, and this reconcile may not get as far as applying it.
                 memory.returned = dynamic && known_uid.is_some_and(|uid| uid != facts.uid);
             } else if kubelets {
-                memory.nodes_unknown_since.get_or_insert(seen.now);
+                memory.nodes_unknown_since.get_or_insert(observed.now);
             }
             memory.nodes_unknown_since
         });
-        seen.workload = Some(answer);
+        observed.workload = Some(answer);
         Ok(())
     }
 

@@ -19,50 +19,50 @@ use crate::cluster::status;
 
 /// The request goes along with other steps, so that a store which is broken ends no maintenance.
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let seen = situation.seen;
+    let observed = situation.observed;
     if let Some(held) = situation.held_upgrade.as_ref().filter(|_| !matches!(step, Step::Refuse(..))) {
-        held.wait.add_to(plan, seen.now);
+        held.wait.add_to(plan, observed.now);
     }
-    if let Some(value) = before::used_skip(seen).filter(|_| !plan.disruptive) {
-        plan.independent.push(annotate_cluster(seen, &json!({SKIPPED_SNAPSHOT: value})));
+    if let Some(value) = before::used_skip(observed).filter(|_| !plan.disruptive) {
+        plan.independent.push(annotate_cluster(observed, &json!({SKIPPED_SNAPSHOT: value})));
     }
     if matches!(step, Step::StartEmpty) {
         // This step is taken only once, so it must not succeed without them.
-        plan.effects.splice(..0, keep_all(seen));
-    } else if seen.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting) {
-        plan.independent.extend(keep_all(seen));
+        plan.effects.splice(..0, keep_all(observed));
+    } else if observed.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting) {
+        plan.independent.extend(keep_all(observed));
     }
 }
 
 /// Any Snapshot may have writes that the cluster gives up, because none tells its revision (H-164).
-fn keep_all(seen: &Observed) -> impl Iterator<Item = Effect<Action>> {
+fn keep_all(observed: &Observed) -> impl Iterator<Item = Effect<Action>> {
     let may_expire = |it: &&Snapshot| {
         it.trigger().is_some() && it.failure().is_none() && !it.annotations().contains_key(KEEP)
     };
-    seen.recovery.before.snapshots.iter().filter(may_expire).map(|it| {
-        let what = ObjectId::of::<Snapshot>(&seen.origin.namespace, &it.name_any());
+    observed.recovery.before.snapshots.iter().filter(may_expire).map(|it| {
+        let what = ObjectId::of::<Snapshot>(&observed.origin.namespace, &it.name_any());
         annotate(what, &it.uid().unwrap_or_default(), &json!({KEEP: "true"}))
     })
 }
 
 /// The plan of a deletion that deletes nothing yet.
-pub(super) fn deletion(seen: &Observed) -> Option<ClusterPlan> {
-    let wait = before::deletion(seen)?;
+pub(super) fn deletion(observed: &Observed) -> Option<ClusterPlan> {
+    let wait = before::deletion(observed)?;
     let reason = wait.reason(deleting::TAKING_SNAPSHOT, deleting::SNAPSHOT_FAILED);
     let condition = Condition::new(deleting::TYPE, true, reason, &wait.message);
     let mut plan = Plan::nothing(reason.name, &wait.message);
-    (plan.status, plan.conditions) = status::of_deleted(seen, &wait.message);
+    (plan.status, plan.conditions) = status::of_deleted(observed, &wait.message);
     plan.events.push(Event::of(&condition, wait.has_failed));
     plan.conditions.retain(|it| it.type_ != deleting::TYPE);
     plan.conditions.push(condition);
     // `spec.backup` may have been set only just now.
-    plan.independent.extend(super::recovery::first_record(seen));
-    wait.add_to(&mut plan, seen.now);
+    plan.independent.extend(super::recovery::first_record(observed));
+    wait.add_to(&mut plan, observed.now);
     Some(plan)
 }
 
 /// The warning for the last step of a deletion whose Snapshot could not be taken.
-pub(super) fn missed(seen: &Observed) -> Option<Event> {
-    before::lacking_at_deletion(seen)
+pub(super) fn missed(observed: &Observed) -> Option<Event> {
+    before::lacking_at_deletion(observed)
         .map(|_| Event::warning(DELETED_WITHOUT_SNAPSHOT, DELETED_WITHOUT_SNAPSHOT.meaning))
 }

@@ -22,14 +22,14 @@ use crate::cluster::rules::storage::{claims, data_volume, unbound};
 use crate::cluster::situation::Situation;
 
 /// Marks the Cluster as one that has served.
-pub(super) fn mark(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situation<'_>) {
-    let Some(pod) = loss::new_mark(seen, wanted) else { return };
-    plan.independent.push(annotate(seen, pod));
+pub(super) fn mark(plan: &mut ClusterPlan, Situation { observed, wanted, .. }: &Situation<'_>) {
+    let Some(pod) = loss::new_mark(observed, wanted) else { return };
+    plan.independent.push(annotate(observed, pod));
     let has_own_volume =
         wanted.volumes.iter().any(|it| it.path.starts_with(SQLITE_DATA) && it.volume["emptyDir"].is_null());
     if wanted.loses_data_with_its_pod()
         && !has_own_volume
-        && seen.origin.served().is_some_and(|served| served.pod != pod)
+        && observed.origin.served().is_some_and(|served| served.pod != pod)
     {
         let message = "the cluster has restarted with an empty database, because its data was on the emptyDir of the \
              previous pod";
@@ -39,9 +39,9 @@ pub(super) fn mark(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situ
 
 /// Without pods, users can replace the empty PVCs. Afterwards the cluster wakes up as from a hibernation.
 pub(super) fn stay_down(plan: &mut ClusterPlan, situation: &Situation<'_>, permit: Permit) {
-    let seen = situation.seen;
-    let running = seen.sets().filter(|set| set.fact.replicas > 0 && !set.fact.recorded);
-    plan.effects.extend(running.map(|set| disrupt::stop(permit, seen, set)));
+    let observed = situation.observed;
+    let running = observed.sets().filter(|set| set.fact.replicas > 0 && !set.fact.recorded);
+    plan.effects.extend(running.map(|set| disrupt::stop(permit, observed, set)));
     plan.effects.extend(disrupt::surplus_pods(situation));
     plan.independent.extend(record_volume(situation));
     // A restored PVC may lack the labels by which PVCs are watched.
@@ -51,7 +51,7 @@ pub(super) fn stay_down(plan: &mut ClusterPlan, situation: &Situation<'_>, permi
 /// No volume is deleted, so a pod that finds data after all starts with it.
 pub(super) fn start_empty(
     plan: &mut ClusterPlan,
-    Situation { seen, wanted, .. }: &Situation<'_>,
+    Situation { observed, wanted, .. }: &Situation<'_>,
     permit: Permit,
 ) {
     plan.effects.push(Effect::apply(if wanted.runs_etcd() {
@@ -59,17 +59,19 @@ pub(super) fn start_empty(
     } else {
         manifests::telemetry(wanted)
     }));
-    let without_volume = claims::with_data(seen).filter(|claim| claim.fact.phase == "Lost");
-    plan.effects.extend(without_volume.map(|it| disrupt::delete_claim(permit, seen, it)));
+    let without_volume = claims::with_data(observed).filter(|claim| claim.fact.phase == "Lost");
+    plan.effects.extend(without_volume.map(|it| disrupt::delete_claim(permit, observed, it)));
     // With another id, retention leaves the Snapshots of the lost data alone.
-    let id = k0s::digest(&json!([seen.origin.uid, seen.origin.annotations.get(SERVED_AS)]));
+    let id = k0s::digest(&json!([observed.origin.uid, observed.origin.annotations.get(SERVED_AS)]));
     plan.effects.extend(
-        seen.data_record().and_then(|it| super::recovery::change(seen, &DataRecord { id, ..it.clone() })),
+        observed
+            .data_record()
+            .and_then(|it| super::recovery::change(observed, &DataRecord { id, ..it.clone() })),
     );
-    plan.effects.push(annotate(seen, ""));
+    plan.effects.push(annotate(observed, ""));
     // API servers have the lost data in their caches, and the kubelet is slow to update mounted files.
-    let pods = seen.pods.iter().chain(&seen.etcd_pods).filter(|pod| !pod.deleting);
-    plan.effects.extend(pods.map(|pod| disrupt::delete_pod(permit, seen, pod)));
+    let pods = observed.pods.iter().chain(&observed.etcd_pods).filter(|pod| !pod.deleting);
+    plan.effects.extend(pods.map(|pod| disrupt::delete_pod(permit, observed, pod)));
     plan.disruptive = true;
     plan.events.push(Event::warning(
         event::STARTED_EMPTY,
@@ -80,26 +82,26 @@ pub(super) fn start_empty(
 /// The StatefulSet goes first, or it would create the PVCs again.
 pub(super) fn correct_volumes(
     plan: &mut ClusterPlan,
-    Situation { seen, wanted, .. }: &Situation<'_>,
+    Situation { observed, wanted, .. }: &Situation<'_>,
     permit: Permit,
 ) {
-    let Some(unbound::Outdated { set, claims }) = unbound::next(seen, wanted) else { return };
-    plan.effects.extend(set.map(|set| disrupt::delete_set(permit, seen, set)));
-    plan.effects.extend(claims.iter().map(|claim| disrupt::delete_claim(permit, seen, claim)));
+    let Some(unbound::Outdated { set, claims }) = unbound::next(observed, wanted) else { return };
+    plan.effects.extend(set.map(|set| disrupt::delete_set(permit, observed, set)));
+    plan.effects.extend(claims.iter().map(|claim| disrupt::delete_claim(permit, observed, claim)));
     plan.disruptive = true;
     let message = "PVCs that have never had a volume are created again, as the spec describes them";
     plan.events.push(Event::normal(event::VOLUMES_CORRECTED, message));
 }
 
-fn annotate(seen: &Observed, pod: &str) -> Effect<Action> {
-    annotate_cluster(seen, &json!({SERVED_AS: seen.origin.served_by(pod), START_EMPTY: null}))
+fn annotate(observed: &Observed, pod: &str) -> Effect<Action> {
+    annotate_cluster(observed, &json!({SERVED_AS: observed.origin.served_by(pod), START_EMPTY: null}))
 }
 
 /// Live reads must confirm it, because a deletion with `--cascade=orphan` removes owners too.
 pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
-    let Situation { seen, wanted, .. } = situation;
+    let Situation { observed, wanted, .. } = situation;
     plan.effects.push(Effect::AddFinalizer);
-    plan.effects.extend(owners::patches(seen, wanted));
+    plan.effects.extend(owners::patches(observed, wanted));
     plan.effects
         .extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(wanted, &record))));
     plan.disruptive = true;
@@ -107,10 +109,10 @@ pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
 }
 
 /// Records the type of the data volume, for older managers and for the time when none runs.
-pub(super) fn record_volume(Situation { seen, .. }: &Situation<'_>) -> Option<Effect<Action>> {
+pub(super) fn record_volume(Situation { observed, .. }: &Situation<'_>) -> Option<Effect<Action>> {
     Some(Effect::Patch {
-        what: ObjectId::of::<HostedCluster>(&seen.origin.namespace, &seen.origin.name),
-        guard: Guard::Uid(seen.origin.uid.clone()),
-        patch: json!({"metadata": data_volume::to_record(seen)?}),
+        what: ObjectId::of::<HostedCluster>(&observed.origin.namespace, &observed.origin.name),
+        guard: Guard::Uid(observed.origin.uid.clone()),
+        patch: json!({"metadata": data_volume::to_record(observed)?}),
     })
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::action::Action;
 use super::from_go;
 use crate::cluster::decide::PodRestart;
-use crate::cluster::model::facts::{ClaimFact, PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, PodFact, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::Template;
@@ -20,12 +20,12 @@ use crate::cluster::rules::pods::surplus;
 use crate::cluster::rules::storage::volumes;
 use crate::cluster::situation::Situation;
 
-fn delete<K: Resource<DynamicType = ()>>(seen: &Observed, name: &str, uid: &str) -> Effect<Action> {
-    Effect::Delete { what: ObjectId::of::<K>(&seen.origin.namespace, name), uid: uid.to_owned() }
+fn delete<K: Resource<DynamicType = ()>>(observed: &Observed, name: &str, uid: &str) -> Effect<Action> {
+    Effect::Delete { what: ObjectId::of::<K>(&observed.origin.namespace, name), uid: uid.to_owned() }
 }
 
-pub fn restart(_: Permit, seen: &Observed, pod: &PodRestart) -> Effect<Action> {
-    delete::<Pod>(seen, &pod.name, &pod.uid)
+pub fn restart(_: Permit, observed: &Observed, pod: &PodRestart) -> Effect<Action> {
+    delete::<Pod>(observed, &pod.name, &pod.uid)
 }
 
 pub fn force(_: Permit, pod: &PodRestart) -> Effect<Action> {
@@ -36,21 +36,21 @@ pub fn remove_member(_: Permit, id: &str) -> Effect<Action> {
     Effect::Act(Action::Remove(id.to_owned()))
 }
 
-pub fn delete_pod(_: Permit, seen: &Observed, pod: &Seen<PodFact>) -> Effect<Action> {
-    delete::<Pod>(seen, &pod.name, &pod.uid)
+pub fn delete_pod(_: Permit, observed: &Observed, pod: &Object<PodFact>) -> Effect<Action> {
+    delete::<Pod>(observed, &pod.name, &pod.uid)
 }
 
-pub fn delete_claim(_: Permit, seen: &Observed, claim: &Seen<ClaimFact>) -> Effect<Action> {
-    delete::<PersistentVolumeClaim>(seen, &claim.name, &claim.uid)
+pub fn delete_claim(_: Permit, observed: &Observed, claim: &Object<ClaimFact>) -> Effect<Action> {
+    delete::<PersistentVolumeClaim>(observed, &claim.name, &claim.uid)
 }
 
-pub fn delete_set(_: Permit, seen: &Observed, set: &Seen<SetFact>) -> Effect<Action> {
-    delete::<StatefulSet>(seen, &set.name, &set.uid)
+pub fn delete_set(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Action> {
+    delete::<StatefulSet>(observed, &set.name, &set.uid)
 }
 
 /// Scales a StatefulSet to zero without declaring it.
-pub fn stop(_: Permit, seen: &Observed, set: &Seen<SetFact>) -> Effect<Action> {
-    let what = ObjectId::of::<StatefulSet>(&seen.origin.namespace, &set.name);
+pub fn stop(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Action> {
+    let what = ObjectId::of::<StatefulSet>(&observed.origin.namespace, &set.name);
     Effect::Patch { what, guard: Guard::Uid(set.uid.clone()), patch: json!({"spec": {"replicas": 0}}) }
 }
 
@@ -61,16 +61,16 @@ pub fn declare_set(
     replicas: i32,
     template: &Template,
 ) -> Option<Effect<Action>> {
-    let Situation { seen, wanted, .. } = situation;
-    let (live, part) = (set.of(seen), if set == Set::Etcd { Part::Etcd } else { Part::ControlPlane });
+    let Situation { observed, wanted, .. } = situation;
+    let (live, part) = (set.of(observed), if set == Set::Etcd { Part::Etcd } else { Part::ControlPlane });
     let disruption = if replicas == 0 { Disruption::ScaleToZero(set) } else { Disruption::ScaleDown };
     let least = live.filter(|_| situation.permit(disruption).is_err()).map_or(0, |live| live.fact.replicas);
     if go_template::stays(template) {
-        return from_go::resize(seen, live?, replicas.max(least));
+        return from_go::resize(observed, live?, replicas.max(least));
     }
-    let mut object = volumes::stateful_set(seen, wanted, part, replicas.max(least), template);
+    let mut object = volumes::stateful_set(observed, wanted, part, replicas.max(least), template);
     // `persist` deletes this one while the reconcile waits for the API. Without a uid, the apply would bring the emptyDir back.
-    if seen.origin.labels.contains_key(KEEPS_POD) {
+    if observed.origin.labels.contains_key(KEEPS_POD) {
         object.metadata.uid = live.map(|set| set.uid.clone());
     }
     Some(Effect::apply(object))
@@ -78,19 +78,20 @@ pub fn declare_set(
 
 /// Deletes the pods that their StatefulSet fails to remove.
 pub fn surplus_pods(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let seen = situation.seen;
-    let unwanted = surplus::stuck(seen).into_iter().filter(|pod| pod.ordinal() >= Some(situation.replicas));
-    let permit = |pod: &Seen<PodFact>| match pod.fact.ready_since {
+    let observed = situation.observed;
+    let unwanted =
+        surplus::stuck(observed).into_iter().filter(|pod| pod.ordinal() >= Some(situation.replicas));
+    let permit = |pod: &Object<PodFact>| match pod.fact.ready_since {
         Some(_) => situation.permit(Disruption::Restart(Set::ControlPlane, Urgency::Repair)),
         None => situation.permit(Disruption::ScaleDown),
     };
-    unwanted.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, seen, pod))).collect()
+    unwanted.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, observed, pod))).collect()
 }
 
 /// Whether an effect deletes a pod or lowers replicas, so that live reads must confirm it.
-pub fn ends_pods(seen: &Observed, effect: &Effect<Action>) -> bool {
+pub fn ends_pods(observed: &Observed, effect: &Effect<Action>) -> bool {
     let lowers = |name: Option<&String>, body: &Value| {
-        let live = seen.sets().find(|set| Some(&set.name) == name);
+        let live = observed.sets().find(|set| Some(&set.name) == name);
         live.zip(body["spec"]["replicas"].as_i64())
             .is_some_and(|(live, replicas)| replicas < live.fact.replicas.into())
     };

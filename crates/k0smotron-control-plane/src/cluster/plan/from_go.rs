@@ -16,7 +16,7 @@ use takeover::hosted::{KEPT, Record as TakeOverRecord, TAKEN_OVER};
 
 use super::action::Action;
 use super::{ClusterPlan, hosting, objects, remove, until};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::observed::Observed;
@@ -34,12 +34,12 @@ use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
 
 /// The plan for a cluster that is still to be taken over.
-pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
-    if !recognition::is_due(seen) {
+pub fn plan(observed: &Observed) -> Option<ClusterPlan> {
+    if !recognition::is_due(observed) {
         return None;
     }
-    let report = |message: &str| hosting::report(seen, reconciled::NOT_TAKEN_OVER, message);
-    let mut plan = match check(seen).and_then(|situation| take_over(&situation)) {
+    let report = |message: &str| hosting::report(observed, reconciled::NOT_TAKEN_OVER, message);
+    let mut plan = match check(observed).and_then(|situation| take_over(&situation)) {
         Ok(effects) => {
             let plan = report("taking the cluster over from the Go implementation");
             let message = "the pods of the Go implementation stay until a change reaches them";
@@ -56,17 +56,17 @@ pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
 }
 
 /// Everything that stands in the way is found before the first write (T-2).
-fn check(seen: &Observed) -> Result<Situation<'_>, String> {
-    if let Some(why) = &seen.take_over_obstacle {
+fn check(observed: &Observed) -> Result<Situation<'_>, String> {
+    if let Some(why) = &observed.take_over_obstacle {
         return Err(why.clone());
     }
-    match (Extent::of(seen), &seen.hosting) {
+    match (Extent::of(observed), &observed.hosting) {
         (Extent::Obstructed(obstacle), _) => return Err(obstacle.to_string()),
         (_, Hosting::Unusable(_, why)) => return Err(why.clone()),
         (Extent::WithoutRootOwner, _) => {
-            let name = seen.names().root_owner();
-            let root =
-                root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
+            let name = observed.names().root_owner();
+            let root = root_owner(observed)
+                .ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
             return Err(format!(
                 "the control plane of ConfigMap {name} in the hosting cluster may belong to another \
                  Cluster, such as the original of a restored one; check the hosting cluster's kubeconfig. \
@@ -77,17 +77,17 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
         }
         (Extent::Deletion | Extent::FormerCluster | Extent::TakeOver | Extent::Whole, _) => {}
     }
-    if let Some(object) = seen.former.first().or(seen.foreign.first().map(|it| &it.object)) {
+    if let Some(object) = observed.former.first().or(observed.foreign.first().map(|it| &it.object)) {
         return Err(format!(
             "{object} has a name that this cluster needs, but another owner; delete or rename that object"
         ));
     }
-    if let errors @ [_, ..] = &validation::errors(seen)[..] {
+    if let errors @ [_, ..] = &validation::errors(observed)[..] {
         return Err(ValidationError::join(errors));
     }
-    let situation = Situation::of(seen).map_err(|errors| ValidationError::join(&errors))?;
+    let situation = Situation::of(observed).map_err(|errors| ValidationError::join(&errors))?;
     let problem = situation.certificates.problem.as_ref().map(|it| &*it.message);
-    match problem.or(seen.source.missing()).or(seen.other_database.as_deref()) {
+    match problem.or(observed.source.missing()).or(observed.other_database.as_deref()) {
         Some(why) => Err(why.to_owned()),
         None => Ok(situation),
     }
@@ -95,7 +95,7 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
 
 /// The Service comes last, because its label says that all the rest is done.
 fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
-    let Situation { seen, wanted, certificates, .. } = situation;
+    let Situation { observed, wanted, certificates, .. } = situation;
     let discovered = situation.discovered().ok_or_else(|| {
         format!(
             "Service {} is missing or has no address; run the Go implementation until it has finished \
@@ -107,42 +107,43 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
     customise::declared(wanted, &mut service).map_err(|error| error.to_string())?;
 
     let mut effects = vec![Effect::AddFinalizer];
-    effects.extend(adopt_kubeconfig(seen));
-    if let Some(root) = root_owner(seen).filter(|it| seen.origin.is(&it.uid) && !seen.origin.has_labelled(it))
+    effects.extend(adopt_kubeconfig(observed));
+    if let Some(root) =
+        root_owner(observed).filter(|it| observed.origin.is(&it.uid) && !observed.origin.has_labelled(it))
     {
-        let labels = seen.origin.labels(Component::ControlPlane);
-        effects.push(patch(seen, Kind::ConfigMap, root, json!({"metadata": {"labels": labels}})));
+        let labels = observed.origin.labels(Component::ControlPlane);
+        effects.push(patch(observed, Kind::ConfigMap, root, json!({"metadata": {"labels": labels}})));
     }
     // Without the label they would count as empty substitutes (H-73).
-    effects.extend(claims::unlabelled(seen, wanted).into_iter().map(|it| objects::label(seen, it)));
-    for set in recognition::unclaimed(seen) {
+    effects.extend(claims::unlabelled(observed, wanted).into_iter().map(|it| objects::label(observed, it)));
+    for set in recognition::unclaimed(observed) {
         let mut annotations = json!({
             LAYOUT: KEPT,
-            INPUTS: conversion::inputs(seen, wanted, set),
+            INPUTS: conversion::inputs(observed, wanted, set),
             TRUSTED_CAS: certificates.digest,
             ENDPOINT: "",
             TAKEN_OVER: record(situation, set).text(),
         });
         let component = if set.name == wanted.names.etcd() {
             // Go may have changed the members since we recorded them.
-            let members = seen.config_map(&wanted.names.etcd_members());
-            effects.extend(members.map(|it| remove::<ConfigMap>(seen, &it.name, &it.uid)));
+            let members = observed.config_map(&wanted.names.etcd_members());
+            effects.extend(members.map(|it| remove::<ConfigMap>(observed, &it.name, &it.uid)));
             Component::Etcd
         } else {
             annotations[ENDPOINT] = discovered.digest().into();
             annotations[NETWORK] = wanted.config.network().to_string().into();
-            annotations[DATA_SOURCE] = hibernation::data_source(seen).into();
+            annotations[DATA_SOURCE] = hibernation::data_source(observed).into();
             Component::ControlPlane
         };
-        let metadata = json!({"labels": seen.origin.labels(component), "annotations": annotations});
-        let before = json!({"labels": set.labels, "annotations": seen.forgotten.get(&set.name)});
+        let metadata = json!({"labels": observed.origin.labels(component), "annotations": annotations});
+        let before = json!({"labels": set.labels, "annotations": observed.forgotten.get(&set.name)});
         let mut after = before.clone();
         json_patch::merge(&mut after, &metadata);
         let mut body = go_template::patch(set, set.fact.replicas).unwrap_or_default();
         if after != before {
             body["metadata"] = metadata;
         }
-        effects.extend((!body.is_null()).then(|| patch(seen, Kind::StatefulSet, set, body)));
+        effects.extend((!body.is_null()).then(|| patch(observed, Kind::StatefulSet, set, body)));
     }
     if !certificates.due.is_empty() {
         effects
@@ -154,9 +155,9 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
 
 /// Gives Go's Secret the label by which Secrets are watched, the CA of a hosting cluster, and an owner if a restore from a
 /// backup has left it without one.
-fn adopt_kubeconfig(seen: &Observed) -> Option<Effect<Action>> {
-    let origin = &seen.origin;
-    let secret = seen.secret(&seen.names().secret("kubeconfig"))?;
+fn adopt_kubeconfig(observed: &Observed) -> Option<Effect<Action>> {
+    let origin = &observed.origin;
+    let secret = observed.secret(&observed.names().secret("kubeconfig"))?;
     let is_generated = secret.labels.get("component").is_some_and(|it| it == "cluster");
     let mut body = Value::Null;
     if is_generated && secret.owners.is_empty() {
@@ -165,22 +166,22 @@ fn adopt_kubeconfig(seen: &Observed) -> Option<Effect<Action>> {
     if is_generated && !secret.labels.contains_key(LABEL_CLUSTER_NAME) {
         body["metadata"]["labels"][LABEL_CLUSTER_NAME] = json!(origin.name);
     }
-    if seen.shared_ca.is_some() && secret.fact.digests.get(KUBECONFIG_CA_KEY).is_none() {
-        body["data"][KUBECONFIG_CA_KEY] = json!(seen.shared_ca);
+    if observed.shared_ca.is_some() && secret.fact.digests.get(KUBECONFIG_CA_KEY).is_none() {
+        body["data"][KUBECONFIG_CA_KEY] = json!(observed.shared_ca);
     }
-    (!body.is_null()).then(|| patch(seen, Kind::Secret, secret, body))
+    (!body.is_null()).then(|| patch(observed, Kind::Secret, secret, body))
 }
 
 fn record(
-    Situation { seen, wanted, certificates, .. }: &Situation<'_>,
-    set: &Seen<SetFact>,
+    Situation { observed, wanted, certificates, .. }: &Situation<'_>,
+    set: &Object<SetFact>,
 ) -> TakeOverRecord {
     let former = recognition::record(Some(set));
-    let proxy = wanted.spec.routing().and(seen.secret(&wanted.names.worker_proxy()));
+    let proxy = wanted.spec.routing().and(observed.secret(&wanted.names.worker_proxy()));
     let cron_job = wanted.spec.defragmentation().filter(|_| set.name == wanted.names.etcd());
     TakeOverRecord {
-        at: former.as_ref().map_or(seen.now, |it| it.at),
-        members: recognition::members(seen),
+        at: former.as_ref().map_or(observed.now, |it| it.at),
+        members: recognition::members(observed),
         authorities: certificates.digest.clone().unwrap_or_default(),
         restart_at: wanted.restart_at().0.map(str::to_owned),
         cron_job: cron_job.map(|(schedule, rule)| (schedule.to_owned(), rule.to_owned())),
@@ -189,45 +190,47 @@ fn record(
 }
 
 /// The write for a StatefulSet that stays kept.
-pub(super) fn resize(seen: &Observed, set: &Seen<SetFact>, replicas: i32) -> Option<Effect<Action>> {
-    Some(patch(seen, Kind::StatefulSet, set, go_template::patch(set, replicas)?))
+pub(super) fn resize(observed: &Observed, set: &Object<SetFact>, replicas: i32) -> Option<Effect<Action>> {
+    Some(patch(observed, Kind::StatefulSet, set, go_template::patch(set, replicas)?))
 }
 
 /// What comes before the apply that converts a StatefulSet.
 pub(super) fn prepare(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let seen = situation.seen;
-    let prepare = |(set, template): (&Option<Seen<SetFact>>, &Option<Template>)| {
+    let observed = situation.observed;
+    let prepare = |(set, template): (&Option<Object<SetFact>>, &Option<Template>)| {
         let (set, template) = set.as_ref().zip(template.as_ref())?;
         // Somebody may have prepared a converted one for the way back, and then stayed with us.
         let is_due = go_template::is_in(set) || set.fact.go.as_ref()?.rolls_itself;
         (is_due && !go_template::stays(template))
             .then(|| Effect::Act(Action::PrepareConversion(set.name.clone())))
     };
-    let sets = [(&seen.etcd, &situation.etcd_template), (&seen.control_plane, &situation.template)];
+    let sets = [(&observed.etcd, &situation.etcd_template), (&observed.control_plane, &situation.template)];
     sets.into_iter().filter_map(prepare).collect()
 }
 
 /// Removes what a conversion has left, and warns of what needs one.
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
-    let seen = situation.seen;
-    if seen.origin.go.is_none() {
+    let observed = situation.observed;
+    if observed.origin.go.is_none() {
         return;
     }
-    if seen.status.template.is_none() {
+    if observed.status.template.is_none() {
         // It was available under Go, too.
         plan.events.retain(|it| it.reason != available::AVAILABLE);
     }
     if situation.is_rolled_out() {
         plan.independent.extend(
-            go_template::leftovers(seen).into_iter().map(|it| remove::<ConfigMap>(seen, &it.name, &it.uid)),
+            go_template::leftovers(observed)
+                .into_iter()
+                .map(|it| remove::<ConfigMap>(observed, &it.name, &it.uid)),
         );
     }
-    if go_template::cron_job_ends(seen) {
+    if go_template::cron_job_ends(observed) {
         plan.independent.push(Effect::Act(Action::EndCronJob));
     }
-    for (from, message) in keys::warnings(seen, &situation.wanted) {
-        if from > seen.now {
-            plan.next = plan.next.or_sooner(until(seen, from));
+    for (from, message) in keys::warnings(observed, &situation.wanted) {
+        if from > observed.now {
+            plan.next = plan.next.or_sooner(until(observed, from));
         } else {
             plan.events
                 .push(Event { publish: PublishWhen::New, ..Event::warning(event::CONVERSION_DUE, message) });
@@ -235,7 +238,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     }
 }
 
-fn patch<F>(seen: &Observed, kind: Kind, object: &Seen<F>, patch: Value) -> Effect<Action> {
-    let what = kind.id(&seen.origin.namespace, &object.name);
+fn patch<F>(observed: &Observed, kind: Kind, object: &Object<F>, patch: Value) -> Effect<Action> {
+    let what = kind.id(&observed.origin.namespace, &object.name);
     Effect::Patch { what, guard: Guard::Version(object.version.clone()), patch }
 }

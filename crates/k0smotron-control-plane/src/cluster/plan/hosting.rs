@@ -41,61 +41,62 @@ const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(15);
 const AGAIN: Next = Next::In(Duration::from_mins(5));
 
 /// The plan, if one of these rules applies.
-pub(super) fn plan(seen: &Observed) -> Option<ClusterPlan> {
-    match &seen.hosting {
+pub(super) fn plan(observed: &Observed) -> Option<ClusterPlan> {
+    match &observed.hosting {
         Hosting::Here => None,
         Hosting::Connecting => Some(Plan::nothing("Connecting", "connecting to the hosting cluster")),
-        _ if seen.deleting => deletion(seen),
-        Hosting::Unusable(problem, message) => Some(report(seen, problem.reason(), message)),
-        Hosting::Reached | Hosting::WithoutNamespace => refusal(seen).or_else(|| claim(seen)),
+        _ if observed.deleting => deletion(observed),
+        Hosting::Unusable(problem, message) => Some(report(observed, problem.reason(), message)),
+        Hosting::Reached | Hosting::WithoutNamespace => refusal(observed).or_else(|| claim(observed)),
     }
 }
 
 /// Keeps current what a successor reads in the root owner.
-pub(super) fn record_handover(seen: &Observed) -> Option<Effect<Action>> {
-    let (uid, text) = (seen.origin.root_owner.clone()?, handover::text(seen)?);
-    let what = ObjectId::of::<ConfigMap>(&seen.origin.namespace, &name(seen));
-    (root_owner(seen)?.annotation(handover::ANNOTATION) != Some(&text))
+pub(super) fn record_handover(observed: &Observed) -> Option<Effect<Action>> {
+    let (uid, text) = (observed.origin.root_owner.clone()?, handover::text(observed)?);
+    let what = ObjectId::of::<ConfigMap>(&observed.origin.namespace, &name(observed));
+    (root_owner(observed)?.annotation(handover::ANNOTATION) != Some(&text))
         .then(|| annotate(what, &uid, &json!({handover::ANNOTATION: text})))
 }
 
 /// The last step of a deletion there. Garbage collection deletes what the root owner owns.
-pub(super) fn remove_root_owner(seen: &Observed) -> Option<Effect<Action>> {
-    Some(remove::<ConfigMap>(seen, &name(seen), seen.origin.root_owner.as_ref()?))
+pub(super) fn remove_root_owner(observed: &Observed) -> Option<Effect<Action>> {
+    Some(remove::<ConfigMap>(observed, &name(observed), observed.origin.root_owner.as_ref()?))
 }
 
-fn name(seen: &Observed) -> String {
-    seen.names().root_owner()
+fn name(observed: &Observed) -> String {
+    observed.names().root_owner()
 }
 
-fn deletion(seen: &Observed) -> Option<ClusterPlan> {
-    if !seen.has_finalizer || seen.orphans() {
+fn deletion(observed: &Observed) -> Option<ClusterPlan> {
+    if !observed.has_finalizer || observed.orphans() {
         return None;
     }
-    let annotations = &seen.origin.annotations;
-    let is_of_another = root_owner(seen).is_some() && seen.origin.root_owner.is_none();
+    let annotations = &observed.origin.annotations;
+    let is_of_another = root_owner(observed).is_some() && observed.origin.root_owner.is_none();
     if is_of_another || annotations.contains_key(ANNOTATION_DELETE_FOR_MOVE) {
-        return Some(delete(seen, &Deletion::Orphan));
+        return Some(delete(observed, &Deletion::Orphan));
     }
     let is_abandoned = annotations.get(ABANDON).is_some_and(|value| value == "true");
-    let Hosting::Unusable(problem, why) = &seen.hosting else {
-        let was_lost = seen.status.conditions.iter().any(|it| it.reason == reconciled::ROOT_OWNER_LOST);
-        if was_lost && root_owner(seen).is_none() {
-            return Some(abandon(seen, "the kubeconfig may be that of another cluster"));
+    let Hosting::Unusable(problem, why) = &observed.hosting else {
+        let was_lost = observed.status.conditions.iter().any(|it| it.reason == reconciled::ROOT_OWNER_LOST);
+        if was_lost && root_owner(observed).is_none() {
+            return Some(abandon(observed, "the kubeconfig may be that of another cluster"));
         }
         // It may answer, and yet refuse the deletions.
-        return is_abandoned.then(|| abandon(seen, &format!("the annotation {ABANDON} is set")));
+        return is_abandoned.then(|| abandon(observed, &format!("the annotation {ABANDON} is set")));
     };
     // The manager may have been away for most of the time since the deletion.
     let reported =
-        seen.status.conditions.iter().find(|it| it.type_ == reachable::TYPE && it.status == "False");
-    let since =
-        reported.map_or(seen.now, |it| it.last_transition_time.0).max(seen.deleted.unwrap_or(seen.now));
+        observed.status.conditions.iter().find(|it| it.type_ == reachable::TYPE && it.status == "False");
+    let since = reported
+        .map_or(observed.now, |it| it.last_transition_time.0)
+        .max(observed.deleted.unwrap_or(observed.now));
     let end = since.checked_add(LONGEST_WAIT).unwrap_or(since);
-    if is_abandoned || *problem == Problem::Missing || end <= seen.now {
-        return Some(abandon(seen, why));
+    if is_abandoned || *problem == Problem::Missing || end <= observed.now {
+        return Some(abandon(observed, why));
     }
-    let mut plan = report(seen, problem.reason(), why);
+    let mut plan = report(observed, problem.reason(), why);
     let message = format!(
         "{why}; the deletion waits up to 15 minutes, and then leaves the cluster's objects in the hosting \
          cluster. To skip the wait, set the annotation {ABANDON}: \"true\""
@@ -106,43 +107,44 @@ fn deletion(seen: &Observed) -> Option<ClusterPlan> {
         deleting::WAITING_FOR_HOSTING_CLUSTER,
         message,
     ));
-    plan.next = plan.next.or_sooner(until(seen, end));
+    plan.next = plan.next.or_sooner(until(observed, end));
     Some(plan)
 }
 
-fn abandon(seen: &Observed, why: &str) -> ClusterPlan {
+fn abandon(observed: &Observed, why: &str) -> ClusterPlan {
     let message = format!(
         "pods, keys and PVCs may remain in the hosting cluster ({why}); delete ConfigMap {} there to remove \
          everything but the PVCs, which may hold the only copy of the data",
-        name(seen)
+        name(observed)
     );
     let mut plan = Plan::nothing("Delete", &message);
-    plan.effects = seen.requests.iter().map(remove_request).chain([Effect::RemoveFinalizer]).collect();
+    plan.effects = observed.requests.iter().map(remove_request).chain([Effect::RemoveFinalizer]).collect();
     plan.events.push(Event::warning(event::HOSTING_CLUSTER_ABANDONED, message));
     plan
 }
 
-fn refusal(seen: &Observed) -> Option<ClusterPlan> {
-    let name = name(seen);
-    let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
+fn refusal(observed: &Observed) -> Option<ClusterPlan> {
+    let name = name(observed);
+    let Some(root) = root_owner(observed).filter(|root| !root.deleting) else {
         let message = format!(
             "the hosting cluster no longer has ConfigMap {name}, which owns the control plane's objects; \
              restore the ConfigMap, or the previous kubeconfig if that has changed. For a new, empty \
              control plane, delete this Cluster and create it without the annotations {HOSTED_AS} and \
              {SERVED_AS}"
         );
-        let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
-        return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
+        let had_one =
+            observed.origin.annotations.contains_key(HOSTED_AS) || observed.status.version.is_some();
+        return had_one.then(|| report(observed, reconciled::ROOT_OWNER_LOST, &message));
     };
     // The Go implementation sets no label, and may use the same hosting cluster from another management cluster.
     let holder = root.labels.get(CLUSTER_UID).unwrap_or(&root.uid);
-    if *holder == seen.origin.uid {
+    if *holder == observed.origin.uid {
         return None;
     }
-    let message = if seen.origin.root_owner.is_some()
-        || seen.origin.annotations.get(TAKE_OVER) == Some(holder)
+    let message = if observed.origin.root_owner.is_some()
+        || observed.origin.annotations.get(TAKE_OVER) == Some(holder)
     {
-        let storage = handover::other_storage(seen)?;
+        let storage = handover::other_storage(observed)?;
         format!(
             "the control plane to take over stores its data in {storage}; create this Cluster again with \
              the same storage settings"
@@ -160,36 +162,37 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
              {TAKE_OVER}: {holder}"
         )
     };
-    Some(report(seen, reconciled::APPLY_FAILED, &message))
+    Some(report(observed, reconciled::APPLY_FAILED, &message))
 }
 
-fn claim(seen: &Observed) -> Option<ClusterPlan> {
-    let (origin, root) = (&seen.origin, root_owner(seen));
+fn claim(observed: &Observed) -> Option<ClusterPlan> {
+    let (origin, root) = (&observed.origin, root_owner(observed));
     let is_claimed = root.is_some_and(|root| origin.has_labelled(root));
     if is_claimed
-        && (origin.annotations.get(HOSTED_AS) == Some(&origin.uid) || go_template::is_in_control_plane(seen))
+        && (origin.annotations.get(HOSTED_AS) == Some(&origin.uid)
+            || go_template::is_in_control_plane(observed))
         && !origin.annotations.contains_key(TAKE_OVER)
     {
         return None;
     }
     if root.is_none()
-        && let errors @ [_, ..] = &validation::errors(seen)[..]
+        && let errors @ [_, ..] = &validation::errors(observed)[..]
     {
-        return Some(reject(seen, errors));
+        return Some(reject(observed, errors));
     }
     let mut plan = report(
-        seen,
+        observed,
         reconciled::CLAIMING,
-        &format!("waiting for ConfigMap {} in the hosting cluster", name(seen)),
+        &format!("waiting for ConfigMap {} in the hosting cluster", name(observed)),
     );
     if root.is_some_and(|root| root.deleting) {
         return Some(plan);
     }
     plan.effects.push(Effect::AddFinalizer);
-    if seen.hosting == Hosting::WithoutNamespace {
-        plan.effects.push(Effect::create(namespace(seen)));
+    if observed.hosting == Hosting::WithoutNamespace {
+        plan.effects.push(Effect::create(namespace(observed)));
     }
-    let mut object = origin.object(("v1", "ConfigMap"), &name(seen), Component::ControlPlane, json!({}));
+    let mut object = origin.object(("v1", "ConfigMap"), &name(observed), Component::ControlPlane, json!({}));
     object.metadata.owner_references = None;
     if let Some(root) = root {
         (object.metadata.uid, object.metadata.resource_version) =
@@ -199,17 +202,17 @@ fn claim(seen: &Observed) -> Option<ClusterPlan> {
         plan.events.push(events::created());
     }
     plan.effects.push(Effect::apply(object));
-    let hosted_as = (!go_template::is_in_control_plane(seen)).then_some(&origin.uid);
+    let hosted_as = (!go_template::is_in_control_plane(observed)).then_some(&origin.uid);
     // Two Clusters that name each other would take the control plane in turns.
-    plan.effects.push(annotate_cluster(seen, &json!({HOSTED_AS: hosted_as, TAKE_OVER: null})));
+    plan.effects.push(annotate_cluster(observed, &json!({HOSTED_AS: hosted_as, TAKE_OVER: null})));
     Some(plan)
 }
 
 /// Whoever only has a grant for the kubeconfig must not get privileged pods by it (H-60).
-fn namespace(seen: &Observed) -> DynamicObject {
-    let name = &seen.origin.namespace;
+fn namespace(observed: &Observed) -> DynamicObject {
+    let name = &observed.origin.namespace;
     let mut namespace = DynamicObject::new(name, &ApiResource::erase::<Namespace>(&())).data(json!({}));
-    if seen.spec.hosting_kubeconfig().is_some_and(|secret| secret.namespace != *name) {
+    if observed.spec.hosting_kubeconfig().is_some_and(|secret| secret.namespace != *name) {
         namespace.metadata.labels =
             Some([("pod-security.kubernetes.io/enforce".to_owned(), "baseline".to_owned())].into());
     }
@@ -217,9 +220,9 @@ fn namespace(seen: &Observed) -> DynamicObject {
 }
 
 /// A plan that only says why nothing is known of the pods. They may well serve.
-pub(super) fn report(seen: &Observed, reason: Reason, message: &str) -> ClusterPlan {
+pub(super) fn report(observed: &Observed, reason: Reason, message: &str) -> ClusterPlan {
     let mut plan = Plan::nothing(reason.name, message);
-    let may_serve = seen.status.version.is_some() || reason == reconciled::NOT_TAKEN_OVER;
+    let may_serve = observed.status.version.is_some() || reason == reconciled::NOT_TAKEN_OVER;
     let is_available = if may_serve { ConditionStatus::Unknown } else { ConditionStatus::False };
     let conditions = vec![
         Condition::new(available::TYPE, is_available, reason, message),
@@ -228,7 +231,7 @@ pub(super) fn report(seen: &Observed, reason: Reason, message: &str) -> ClusterP
     if reason != reconciled::CLAIMING {
         plan.events.push(Event::of(&conditions[1], true));
     }
-    (plan.status, plan.conditions) = status::of_unobserved(seen, conditions);
+    (plan.status, plan.conditions) = status::of_unobserved(observed, conditions);
     plan.next = AGAIN;
     plan
 }

@@ -15,35 +15,36 @@ use crate::cluster::rules::pods::image_check::{self, ImageCheck, State};
 use crate::cluster::situation::Situation;
 
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let (seen, check) = (situation.seen, situation.image_check.as_ref());
+    let (observed, check) = (situation.observed, situation.image_check.as_ref());
     if plan.disruptive || matches!(step, Step::Refuse(..)) {
         return;
     }
-    if image_check::is_missing(seen, &situation.wanted) {
+    if image_check::is_missing(observed, &situation.wanted) {
         let image = &situation.wanted.image;
-        plan.independent.push(annotate_cluster(seen, &json!({MISSING_IMAGE: image})));
+        plan.independent.push(annotate_cluster(observed, &json!({MISSING_IMAGE: image})));
         let message = format!(
             "{image} cannot be pulled, so the cluster takes the official image, which needs more memory; publish the image \
              of your next version there, as `hack/install --k0s-images VERSION` does"
         );
         plan.events.push(Event::normal(events::OFFICIAL_IMAGE, message));
     }
-    let is_spent = |check: &&ImageCheck| matches!(check.state, State::TurnedAway(_, at) if at <= seen.now);
+    let is_spent =
+        |check: &&ImageCheck| matches!(check.state, State::TurnedAway(_, at) if at <= observed.now);
     let name = check.filter(|it| !is_spent(it)).map(|check| check.pod.name_any());
-    let pods = seen.placement.image_check.pods.iter();
+    let pods = observed.placement.image_check.pods.iter();
     let needless = pods.filter(|pod| !pod.deleting && Some(&pod.name) != name.as_ref());
     if let Ok(permit) = situation.permit(Disruption::ScaleDown) {
-        plan.independent.extend(needless.map(|pod| disrupt::delete_pod(permit, seen, pod)));
+        plan.independent.extend(needless.map(|pod| disrupt::delete_pod(permit, observed, pod)));
     }
     match check {
         Some(ImageCheck { pod, state: State::Due, .. }) => plan.independent.push(Effect::create(pod.clone())),
         Some(ImageCheck { state: State::Running(end) | State::TurnedAway(_, end), .. })
-            if seen.now < *end =>
+            if observed.now < *end =>
         {
-            plan.next = plan.next.or_sooner(until(seen, *end));
+            plan.next = plan.next.or_sooner(until(observed, *end));
         }
         // Quotas and policies are not watched.
-        Some(_) if seen.placement.image_check.refusal.is_some() => {
+        Some(_) if observed.placement.image_check.refusal.is_some() => {
             plan.next = plan.next.or_sooner(Next::In(Duration::from_mins(1)));
         }
         _ => {}

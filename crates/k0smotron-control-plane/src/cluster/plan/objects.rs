@@ -10,7 +10,7 @@ use super::action::Action;
 use super::prune::{prune, switched_off};
 use super::{ClusterPlan, annotate_cluster, disrupt, from_go, prune_routes};
 use crate::cluster::decide::Step;
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
@@ -33,15 +33,16 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.wanted))];
     if let Some(repository) = &situation.wanted.image_to_record {
         let tuned = situation.wanted.origin.annotations.get(TUNED);
-        effects.push(annotate_cluster(situation.seen, &json!({UNPACKED_IMAGE: repository, TUNED: tuned})));
+        effects
+            .push(annotate_cluster(situation.observed, &json!({UNPACKED_IMAGE: repository, TUNED: tuned})));
     }
     let user = situation.wanted.origin.annotations.get(POD_USER);
-    if user != situation.seen.origin.annotations.get(POD_USER) {
-        effects.push(annotate_cluster(situation.seen, &json!({POD_USER: user})));
+    if user != situation.observed.origin.annotations.get(POD_USER) {
+        effects.push(annotate_cluster(situation.observed, &json!({POD_USER: user})));
     }
     effects.extend(super::data::record_volume(situation));
-    if let Some(size) = self_growth::initial(situation.seen) {
-        effects.push(annotate_cluster(situation.seen, &json!({self_growth::GROWN_SIZE: size})));
+    if let Some(size) = self_growth::initial(situation.observed) {
+        effects.push(annotate_cluster(situation.observed, &json!({self_growth::GROWN_SIZE: size})));
     }
     let (cas, certificates) = (&situation.certificates.missing, &situation.certificates.due);
     if !cas.is_empty() || !certificates.is_empty() {
@@ -53,57 +54,58 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 
 /// Everything, as far as it can be built already. The step may change the size of a StatefulSet, or the record of etcd.
 pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
+    let (observed, wanted) = (situation.observed, &situation.wanted);
     plan.effects = open(situation);
     plan.effects.extend(from_go::prepare(situation));
     if let Step::Membership(MemberStep::Resize(replicas)) = step {
-        plan.effects.extend(claims::left_behind(seen, *replicas).map(|claim| label(seen, claim)));
+        plan.effects.extend(claims::left_behind(observed, *replicas).map(|claim| label(observed, claim)));
     }
     let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
-    let is_written = |part| !go_template::is_frozen(seen, part, templates);
+    let is_written = |part| !go_template::is_frozen(observed, part, templates);
     let parts = inventory::needed(wanted).filter(|item| is_written(item.part));
     plan.effects.extend(parts.filter_map(|item| write(situation, step, &item)));
     plan.effects.extend(prune(situation));
     let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(wanted, endpoint));
     match endpoint.filter(|_| is_written(Part::Endpoint)) {
         // The first pod must not mount a ConfigMap of somebody else, which is only found when this one is created.
-        Some(endpoint) if seen.lacks(&endpoint) && !seen.has_run() => {
+        Some(endpoint) if observed.lacks(&endpoint) && !observed.has_run() => {
             let after_finalizer = 1;
             plan.effects.insert(after_finalizer, Effect::apply(endpoint));
         }
         endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
     }
-    let routes = routes::wanted_routes(wanted, &seen.routes, !former_routes::are_due(situation));
+    let routes = routes::wanted_routes(wanted, &observed.routes, !former_routes::are_due(situation));
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(disrupt::surplus_pods(situation));
     plan.independent.extend(switched_off(situation));
-    plan.independent.extend(super::hosting::record_handover(seen));
+    plan.independent.extend(super::hosting::record_handover(observed));
     from_go::accompany(plan, situation);
     // Go knows no budgets, and would leave ours behind. Only the last copy of the data is worth that.
-    let templates =
-        templates.map(|template| template.filter(|it| !go_template::stays(it) || only_copy::is_pinned(seen)));
-    plan.independent.extend(budgets::effects(seen, wanted, situation.record(), templates));
+    let templates = templates
+        .map(|template| template.filter(|it| !go_template::stays(it) || only_copy::is_pinned(observed)));
+    plan.independent.extend(budgets::effects(observed, wanted, situation.record(), templates));
     if !matches!(step, Step::Replace(..)) {
-        plan.independent.extend(retention::release(seen));
+        plan.independent.extend(retention::release(observed));
     }
     super::data::mark(plan, situation);
-    let unlabelled = claims::unlabelled(seen, wanted).into_iter().chain(claims::with_outdated_labels(seen));
-    plan.independent.extend(unlabelled.map(|claim| label(seen, claim)));
-    plan.independent.extend(marks::updates(seen, wanted));
+    let unlabelled =
+        claims::unlabelled(observed, wanted).into_iter().chain(claims::with_outdated_labels(observed));
+    plan.independent.extend(unlabelled.map(|claim| label(observed, claim)));
+    plan.independent.extend(marks::updates(observed, wanted));
     for growth in &situation.growths {
         plan.independent.extend(growth.to_request().into_iter().map(|claim| Effect::Patch {
-            what: ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name),
+            what: ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name),
             guard: Guard::Uid(claim.uid.clone()),
             patch: growth.request(),
         }));
     }
-    if let Some((size, news)) = self_growth::to_record(seen) {
-        plan.independent.push(annotate_cluster(seen, &json!({self_growth::GROWN_SIZE: size})));
+    if let Some((size, news)) = self_growth::to_record(observed) {
+        plan.independent.push(annotate_cluster(observed, &json!({self_growth::GROWN_SIZE: size})));
         plan.events.push(reconcile::Event::normal(api::reasons::cluster::events::VOLUMES_GROWN, news));
     }
     // If such a one were gone by now, the apply would create it again as it was.
-    for set in seen.sets().filter(|set| set.deleting) {
+    for set in observed.sets().filter(|set| set.deleting) {
         leave_out(plan, &set.name);
     }
 }
@@ -120,7 +122,7 @@ pub(super) fn leave_out(plan: &mut ClusterPlan, set: &str) {
 
 /// The write that a part needs, if it can be built already.
 fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item) -> Option<Effect<Action>> {
-    let Situation { seen, wanted, certificates, .. } = situation;
+    let Situation { observed, wanted, certificates, .. } = situation;
     let act = |is_due: bool, action| is_due.then_some(Effect::Act(action));
     let build = || part.build(wanted, situation.discovered().as_ref());
     let record = match step {
@@ -129,20 +131,20 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
     };
     // Without its data source Secret, only the running template tells.
     let is_guarded =
-        || script::guard(wanted).is_some() || seen.control_plane.as_ref().is_some_and(script::is_guarded);
+        || script::guard(wanted).is_some() || observed.control_plane.as_ref().is_some_and(script::is_guarded);
     match part {
         // These come first, or hold up nothing else.
         Part::Service | Part::Endpoint | Part::Budget | Part::EtcdBudget => None,
         // The last valid spec may be older than a policy, and would widen it.
         Part::Policy | Part::EtcdPolicy => {
-            let policy = build().filter(|it| seen.followed.is_current() || seen.lacks(it))?;
-            let asks_peers = *part == Part::EtcdPolicy && (is_looked_for(seen) || lacks_record(seen));
+            let policy = build().filter(|it| observed.followed.is_current() || observed.lacks(it))?;
+            let asks_peers = *part == Part::EtcdPolicy && (is_looked_for(observed) || lacks_record(observed));
             Some(Effect::apply(if asks_peers { survivor::admit_manager(policy) } else { policy }))
         }
         Part::EtcdPeers | Part::EtcdClients => {
-            Some(Effect::apply(survivor::isolate(build()?, seen.quorum_recovery())))
+            Some(Effect::apply(survivor::isolate(build()?, observed.quorum_recovery())))
         }
-        Part::Telemetry if seen.origin.served().is_some() && is_guarded() => {
+        Part::Telemetry if observed.origin.served().is_some() && is_guarded() => {
             let mut map = build()?;
             map.data["data"][script::HAS_DATA] = json!("true");
             Some(Effect::apply(map))
@@ -152,23 +154,24 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::Kubeconfig => act(situation.kubeconfig == Some(KubeconfigState::Due), Action::WriteKubeconfig),
         Part::ConfigRevision => {
             let name = situation.config_secret.clone()?;
-            act(seen.secret(&name).is_none(), Action::WriteConfig(name))
+            act(observed.secret(&name).is_none(), Action::WriteConfig(name))
         }
         Part::WorkerProxy => {
             // The proxy would refuse the certificates of pods that do not have the new host name yet.
-            let moves =
-                former_routes::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
+            let moves = former_routes::exist(situation)
+                && !situation.is_rolled_out()
+                && observed.routes.next.is_none();
             let leaves_default =
-                seen.secret(name).is_some_and(|it| it.annotation(worker_proxy::NAMESPACE).is_none())
-                    && kept_cas::replaces_pods(seen)
+                observed.secret(name).is_some_and(|it| it.annotation(worker_proxy::NAMESPACE).is_none())
+                    && kept_cas::replaces_pods(observed)
                     && certificates.problem.is_none();
             act(
-                (certificates.proxy_due || leaves_default) && !(moves && seen.secret(name).is_some()),
+                (certificates.proxy_due || leaves_default) && !(moves && observed.secret(name).is_some()),
                 Action::WriteWorkerProxy,
             )
         }
         Part::EtcdMembers => {
-            Some(Effect::apply(etcd::members_during(wanted, record?, seen.quorum_recovery().as_ref())))
+            Some(Effect::apply(etcd::members_during(wanted, record?, observed.quorum_recovery().as_ref())))
         }
         Part::Etcd => disrupt::declare_set(
             situation,
@@ -186,11 +189,12 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         }
         Part::AcceptedSpec => {
             // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
-            let served = seen.ready() > 0 || seen.secret(&wanted.names.secret("kubeconfig")).is_some();
+            let served =
+                observed.ready() > 0 || observed.secret(&wanted.names.secret("kubeconfig")).is_some();
             // While a template is held back or lacks the address of the API, the API server may still refuse it later.
             let applied = !situation.templates_held_back && situation.endpoint().is_some();
-            let differs = !accepted::is_recorded(seen);
-            act(served && applied && seen.followed.is_current() && differs, Action::RecordSpec)
+            let differs = !accepted::is_recorded(observed);
+            act(served && applied && observed.followed.is_current() && differs, Action::RecordSpec)
         }
         _ => build().map(Effect::apply),
     }
@@ -209,9 +213,9 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
 }
 
 /// Labels a PVC with the uid and the labels of the cluster.
-pub(super) fn label(seen: &Observed, claim: &Seen<ClaimFact>) -> Effect<Action> {
-    let what = ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name);
+pub(super) fn label(observed: &Observed, claim: &Object<ClaimFact>) -> Effect<Action> {
+    let what = ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name);
     let mut object = part_of(&what, &claim.uid, json!({}));
-    object.metadata.labels = Some(claims::labels(seen));
+    object.metadata.labels = Some(claims::labels(observed));
     Effect::apply(object)
 }

@@ -7,7 +7,7 @@ use reconcile::Effect;
 
 use super::action::Action;
 use super::remove;
-use crate::cluster::model::facts::{SecretFact, Seen, ServiceFact, SetFact};
+use crate::cluster::model::facts::{Object, SecretFact, ServiceFact, SetFact};
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::from_go::go_template;
@@ -16,61 +16,61 @@ use crate::cluster::rules::storage::{growth::Growth, replacement};
 use crate::cluster::situation::Situation;
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
+    let (observed, wanted) = (situation.observed, &situation.wanted);
     let mut effects = Vec::new();
     // While a pod is being replaced, all pods that exist may be Ready. So their number matters, too.
     let rolled_out = situation.control_plane_applied()
-        && seen.ready() >= wanted.spec.effective_replicas()
-        && seen.pods.iter().all(|pod| pod.fact.ready_since.is_some());
+        && observed.ready() >= wanted.spec.effective_replicas()
+        && observed.pods.iter().all(|pod| pod.fact.ready_since.is_some());
     if rolled_out {
-        let last_good = seen.control_plane.as_ref().and_then(|set| set.annotation(LAST_GOOD));
+        let last_good = observed.control_plane.as_ref().and_then(|set| set.annotation(LAST_GOOD));
         let in_use = |name: &str| {
             situation.config_secret.as_deref() == Some(name)
                 || last_good.is_some_and(|template| template.contains(name))
-                || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
+                || observed.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
-        let ours = |&secret: &&Seen<SecretFact>| {
-            seen.origin.ownership(secret).is_own() && inventory::is_config_revision(secret)
+        let ours = |&secret: &&Object<SecretFact>| {
+            observed.origin.ownership(secret).is_own() && inventory::is_config_revision(secret)
         };
         let unused =
-            seen.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));
-        effects.extend(unused.map(|secret| remove::<Secret>(seen, &secret.name, &secret.uid)));
+            observed.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));
+        effects.extend(unused.map(|secret| remove::<Secret>(observed, &secret.name, &secret.uid)));
     }
-    let is_replaced = |set: &Seen<SetFact>| {
+    let is_replaced = |set: &Object<SetFact>| {
         let outdated = |growth: &Growth<'_>| growth.set().name == set.name && growth.size.differs();
         set.deleting || set.fact.recorded || situation.growths.iter().any(outdated)
     };
-    let sets = seen.sets().filter(|set| !is_replaced(set));
-    let records = sets.filter_map(|set| replacement::record_of(seen, &set.name));
-    effects.extend(records.map(|record| remove::<Secret>(seen, &record.name, &record.uid)));
-    let serves = situation.endpoint().is_some() && rolled_out && seen.ready() > 0;
-    if serves && former_service_until(situation).is_some_and(|until| until <= seen.now) {
-        let former = former_services(situation).filter(|service| seen.origin.has_labelled(service));
-        effects.extend(former.map(|service| remove::<Service>(seen, &service.name, &service.uid)));
+    let sets = observed.sets().filter(|set| !is_replaced(set));
+    let records = sets.filter_map(|set| replacement::record_of(observed, &set.name));
+    effects.extend(records.map(|record| remove::<Secret>(observed, &record.name, &record.uid)));
+    let serves = situation.endpoint().is_some() && rolled_out && observed.ready() > 0;
+    if serves && former_service_until(situation).is_some_and(|until| until <= observed.now) {
+        let former = former_services(situation).filter(|service| observed.origin.has_labelled(service));
+        effects.extend(former.map(|service| remove::<Service>(observed, &service.name, &service.uid)));
     }
     effects
 }
 
 /// The objects of features that the spec no longer has.
 pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
+    let (observed, wanted) = (situation.observed, &situation.wanted);
     let mut effects = Vec::new();
     for Item { part, kind, name, is_needed } in inventory::all(wanted) {
         let is_due = match part {
-            Part::Policy | Part::EtcdPolicy => seen.followed.is_current(),
+            Part::Policy | Part::EtcdPolicy => observed.followed.is_current(),
             // Until then pods may mount them.
             Part::WorkerProxy | Part::MetricsClient | Part::Konnectivity | Part::Monitoring => {
-                situation.is_rolled_out() && !go_template::has_go_pods(seen)
+                situation.is_rolled_out() && !go_template::has_go_pods(observed)
             }
             _ => false,
         };
-        let is_own = |it: &&AnyObject| it.name == name && !it.deleting && seen.origin.controls(it);
+        let is_own = |it: &&AnyObject| it.name == name && !it.deleting && observed.origin.controls(it);
         if is_due
             && !is_needed
-            && let Some(object) = kind.observed(seen).into_iter().find(is_own)
+            && let Some(object) = kind.observed(observed).into_iter().find(is_own)
         {
             effects.push(Effect::Delete {
-                what: kind.id(&seen.origin.namespace, &name),
+                what: kind.id(&observed.origin.namespace, &name),
                 uid: object.uid.clone(),
             });
         }
@@ -81,16 +81,16 @@ pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 /// When the Service of a former type may be deleted, if there is one and that is later.
 pub(super) fn former_service_timer(situation: &Situation<'_>) -> Option<Timestamp> {
     former_service_until(situation)
-        .filter(|until| *until > situation.seen.now && former_services(situation).next().is_some())
+        .filter(|until| *until > situation.observed.now && former_services(situation).next().is_some())
 }
 
 fn former_service_until(situation: &Situation<'_>) -> Option<Timestamp> {
-    let service = situation.seen.service(&situation.wanted.service_name())?;
+    let service = situation.observed.service(&situation.wanted.service_name())?;
     service.created?.checked_add(FORMER_SERVICE).ok()
 }
 
-fn former_services<'a>(situation: &Situation<'a>) -> impl Iterator<Item = &'a Seen<ServiceFact>> {
+fn former_services<'a>(situation: &Situation<'a>) -> impl Iterator<Item = &'a Object<ServiceFact>> {
     let all = inventory::all(&situation.wanted);
     let is_part = move |name: &str| all.iter().any(|item| item.kind == Kind::Service && item.name == name);
-    situation.seen.services.iter().filter(move |service| !service.deleting && !is_part(&service.name))
+    situation.observed.services.iter().filter(move |service| !service.deleting && !is_part(&service.name))
 }

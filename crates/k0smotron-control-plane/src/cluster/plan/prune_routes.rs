@@ -5,39 +5,45 @@ use kube::api::{ApiResource, GroupVersionKind};
 use reconcile::{Effect, ObjectId};
 
 use super::action::Action;
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::Object;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::{RouteFact, TLS_ROUTE};
 use crate::cluster::objects::routes::wanted_routes;
 use crate::cluster::situation::{Situation, former_routes};
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
-    let needed = wanted_routes(wanted, &seen.routes, false);
+    let (observed, wanted) = (situation.observed, &situation.wanted);
+    let needed = wanted_routes(wanted, &observed.routes, false);
     let are_due = former_routes::are_due(situation);
-    delete_routes(seen, |route| {
-        needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(seen, route))
+    delete_routes(observed, |route| {
+        needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(observed, route))
     })
 }
 
 /// For a cluster whose spec is rejected: the routes with a host name of another cluster.
-pub(super) fn give_way(seen: &Observed) -> Vec<Effect<Action>> {
-    delete_routes(seen, |route| is_forbidden(seen, route))
+pub(super) fn give_way(observed: &Observed) -> Vec<Effect<Action>> {
+    delete_routes(observed, |route| is_forbidden(observed, route))
 }
 
-fn is_forbidden(seen: &Observed, route: &Seen<RouteFact>) -> bool {
-    route.fact.hosts.iter().any(|host| seen.routes.forbidden.contains(&host.name))
+fn is_forbidden(observed: &Observed, route: &Object<RouteFact>) -> bool {
+    route.fact.hosts.iter().any(|host| observed.routes.forbidden.contains(&host.name))
 }
 
-fn delete_routes(seen: &Observed, which: impl Fn(&Seen<RouteFact>) -> bool) -> Vec<Effect<Action>> {
-    let delete = |route: &Seen<RouteFact>| {
-        let mut what = ObjectId::of::<Ingress>(&seen.origin.namespace, &route.name);
+fn delete_routes(observed: &Observed, which: impl Fn(&Object<RouteFact>) -> bool) -> Vec<Effect<Action>> {
+    let delete = |route: &Object<RouteFact>| {
+        let mut what = ObjectId::of::<Ingress>(&observed.origin.namespace, &route.name);
         if !route.fact.is_ingress {
-            let (group, version) = seen.routes.tls_route_version.as_ref()?.split_once('/')?;
+            let (group, version) = observed.routes.tls_route_version.as_ref()?.split_once('/')?;
             let kind = GroupVersionKind::gvk(group, version, TLS_ROUTE.1);
             what.resource = ApiResource::from_gvk_with_plural(&kind, TLS_ROUTE.2);
         }
         Some(Effect::Delete { what, uid: route.uid.clone() })
     };
-    seen.routes.objects.iter().filter(|route| !route.deleting && which(route)).filter_map(delete).collect()
+    observed
+        .routes
+        .objects
+        .iter()
+        .filter(|route| !route.deleting && which(route))
+        .filter_map(delete)
+        .collect()
 }

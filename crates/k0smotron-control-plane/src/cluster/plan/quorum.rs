@@ -23,7 +23,7 @@ pub(super) fn step(
     step: &QuorumStep,
     permit: Option<Permit>,
 ) {
-    let Situation { seen, wanted, .. } = situation;
+    let Situation { observed, wanted, .. } = situation;
     plan.next = plan.next.or_sooner(SOON);
     let effect = match step {
         QuorumStep::Begin(recovery) => permit
@@ -37,23 +37,23 @@ pub(super) fn step(
             }
             Some(Effect::apply(etcd::members_during(wanted, record, recovery.as_ref())))
         }
-        QuorumStep::CreatePod(name) => (seen.etcd.as_ref().zip(seen.quorum_recovery()))
+        QuorumStep::CreatePod(name) => (observed.etcd.as_ref().zip(observed.quorum_recovery()))
             .map(|(set, recovery)| Effect::create(survivor::pod(wanted, name, &set.fact, &recovery))),
-        QuorumStep::Withdraw => Some(annotate_cluster(seen, &json!({RECOVER_ETCD: null}))),
+        QuorumStep::Withdraw => Some(annotate_cluster(observed, &json!({RECOVER_ETCD: null}))),
         QuorumStep::DeletePod(name) => {
-            let pod = seen.recovery.quorum.pods.iter().find(|pod| pod.name == *name);
-            permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, seen, pod))
+            let pod = observed.recovery.quorum.pods.iter().find(|pod| pod.name == *name);
+            permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, observed, pod))
         }
     };
     plan.effects.extend(effect);
 }
 
 /// Keeps the offer in the status fresh. It follows the condition, whose change alone triggers no reconcile.
-pub(super) fn accompany(plan: &mut ClusterPlan, Situation { seen, .. }: &Situation<'_>) {
+pub(super) fn accompany(plan: &mut ClusterPlan, Situation { observed, .. }: &Situation<'_>) {
     if plan.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST) {
-        let is_known = seen.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
+        let is_known = observed.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
         plan.next = plan.next.or_sooner(if is_known { ASK_AGAIN } else { SOON });
-    } else if lacks_record(seen) {
+    } else if lacks_record(observed) {
         plan.next = plan.next.or_sooner(ASK_AGAIN);
     }
 }

@@ -31,17 +31,17 @@ const BLOCKED: &str = "a move would lose data; see the condition ReadyToMove of 
 /// Each step is decided again on live reads, because most rest on the absence of pods or PVCs.
 pub(super) fn step(
     plan: &mut ClusterPlan,
-    situation @ Situation { seen, wanted, .. }: &Situation<'_>,
+    situation @ Situation { observed, wanted, .. }: &Situation<'_>,
     step: &DataStep,
     permit: Option<Permit>,
 ) {
-    let (origin, record) = (&seen.origin, seen.data_record());
+    let (origin, record) = (&observed.origin, observed.data_record());
     plan.disruptive = true;
     plan.effects.push(Effect::AddFinalizer);
     match step {
         DataStep::Record(next) => {
-            plan.effects.extend(change(seen, next));
-            if seen.data_phase() == DataPhase::Stopping
+            plan.effects.extend(change(observed, next));
+            if observed.data_phase() == DataPhase::Stopping
                 && next.phase == DataPhase::Stopped
                 && next.final_snapshot.is_none()
             {
@@ -53,7 +53,7 @@ pub(super) fn step(
         }
         DataStep::Annotate => {
             let all = record.iter().flat_map(|it| it.annotations(origin)).collect();
-            plan.effects.push(annotate_cluster(seen, &all));
+            plan.effects.push(annotate_cluster(observed, &all));
         }
         DataStep::TakeFinal(name) => {
             let request =
@@ -62,31 +62,31 @@ pub(super) fn step(
         }
         DataStep::DeleteClaims => {
             let Some(permit) = permit else { return };
-            let released = claims::with_data(seen)
+            let released = claims::with_data(observed)
                 .filter(|claim| !claim.deleting && record.is_some_and(|it| it.released.contains(&claim.uid)));
-            plan.effects.extend(released.map(|it| disrupt::delete_claim(permit, seen, it)));
+            plan.effects.extend(released.map(|it| disrupt::delete_claim(permit, observed, it)));
         }
         DataStep::RestoreKeys(snapshot) => {
             plan.effects.push(Effect::Act(Action::RestoreKeys(snapshot.clone())));
         }
         DataStep::CreateClaim(restore) => {
-            plan.effects.push(Effect::create(new_volume::claim(seen, wanted, restore)));
+            plan.effects.push(Effect::create(new_volume::claim(observed, wanted, restore)));
         }
         DataStep::Finish(next) => {
             // No member may start as `new`. The others join this one as learners.
-            let replaced = Membership::of(seen, wanted).replace;
+            let replaced = Membership::of(observed, wanted).replace;
             let only =
                 Record { phase: Phase::Running, replaced, ..Record::of_new_cluster(&wanted.names.etcd(), 1) };
             plan.effects.extend(wanted.runs_etcd().then(|| Effect::apply(etcd::members(wanted, &only))));
             let filled =
-                claims::replaced_by_restore(seen, wanted).filter(|claim| !origin.has_labelled(claim));
-            plan.effects.extend(filled.map(|claim| super::objects::label(seen, claim)));
-            plan.effects.extend(change(seen, next));
+                claims::replaced_by_restore(observed, wanted).filter(|claim| !origin.has_labelled(claim));
+            plan.effects.extend(filled.map(|claim| super::objects::label(observed, claim)));
+            plan.effects.extend(change(observed, next));
         }
         DataStep::Quorum(step) => super::quorum::step(plan, situation, step, permit),
         DataStep::GenerateCas => plan.effects.push(Effect::Act(Action::ReplaceCas)),
         DataStep::TrustCas(digest) => {
-            for set in seen.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(digest)) {
+            for set in observed.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(digest)) {
                 let what = Kind::StatefulSet.id(&origin.namespace, &set.name);
                 plan.effects.push(annotate(what, &set.uid, &json!({TRUSTED_CAS: digest})));
             }
@@ -98,34 +98,35 @@ pub(super) fn step(
 
 /// Records each CA before the user replaces any.
 pub(super) fn record_cas(
-    Situation { seen, wanted, certificates, .. }: &Situation<'_>,
+    Situation { observed, wanted, certificates, .. }: &Situation<'_>,
 ) -> Option<Effect<Action>> {
-    let set = seen.control_plane.as_ref()?;
-    let digests = new_cas::digests_due(seen, wanted, certificates)?;
-    let what = Kind::StatefulSet.id(&seen.origin.namespace, &set.name);
+    let set = observed.control_plane.as_ref()?;
+    let digests = new_cas::digests_due(observed, wanted, certificates)?;
+    let what = Kind::StatefulSet.id(&observed.origin.namespace, &set.name);
     Some(annotate(what, &set.uid, &json!({EACH_CA: digests})))
 }
 
 /// One write changes the record and what it means for a move, so that the two never disagree.
-pub(super) fn change(seen: &Observed, next: &DataRecord) -> Option<Effect<Action>> {
-    let map = seen.data_map()?;
-    let blocked = moving::blocker(seen, next).map(|_| BLOCKED);
-    (seen.data_record() != Some(next) || map.fact.blocks_move != blocked.is_some()).then(|| Effect::Patch {
-        what: Kind::ConfigMap.id(&seen.origin.namespace, &map.name),
+pub(super) fn change(observed: &Observed, next: &DataRecord) -> Option<Effect<Action>> {
+    let map = observed.data_map()?;
+    let blocked = moving::blocker(observed, next).map(|_| BLOCKED);
+    (observed.data_record() != Some(next) || map.fact.blocks_move != blocked.is_some()).then(|| Effect::Patch {
+        what: Kind::ConfigMap.id(&observed.origin.namespace, &map.name),
         guard: Guard::Version(map.version.clone()),
         patch: json!({"metadata": {"annotations": {ANNOTATION_BLOCK_MOVE: blocked}}, "data": next.data()}),
     })
 }
 
 /// Creates the record of the data, if the spec needs one and there is none.
-pub(super) fn first_record(seen: &Observed) -> Option<Effect<Action>> {
-    if seen.data_record().is_some() || !inventory::needs_data_record(&seen.spec) {
+pub(super) fn first_record(observed: &Observed) -> Option<Effect<Action>> {
+    if observed.data_record().is_some() || !inventory::needs_data_record(&observed.spec) {
         return None;
     }
-    let (name, body) = (seen.names().data_record(), json!({"data": DataRecord::first(&seen.origin).data()}));
-    let mut map = seen.origin.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
+    let (name, body) =
+        (observed.names().data_record(), json!({"data": DataRecord::first(&observed.origin).data()}));
+    let mut map = observed.origin.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
     map.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), BLOCKED.to_owned());
-    if seen.lacks(&map) {
+    if observed.lacks(&map) {
         reconcile::if_absent(&mut map);
     }
     Some(Effect::apply(map))
@@ -134,37 +135,42 @@ pub(super) fn first_record(seen: &Observed) -> Option<Effect<Action>> {
 /// What goes along with other steps, so that a Job which is refused does not end the maintenance of the cluster.
 pub(super) fn accompany(
     plan: &mut ClusterPlan,
-    Situation { seen, recovery, .. }: &Situation<'_>,
+    Situation { observed, recovery, .. }: &Situation<'_>,
     step: &Step,
 ) {
-    if !seen.former.is_empty()
-        || !seen.foreign.is_empty()
-        || seen.recovery.is_paused
+    if !observed.former.is_empty()
+        || !observed.foreign.is_empty()
+        || observed.recovery.is_paused
         || matches!(step, Step::Recover(_) | Step::TakeBack | Step::StartEmpty)
     {
         return;
     }
-    let Some(record) = seen.data_record() else {
+    let Some(record) = observed.data_record() else {
         // Until then the record may still come back with the other objects (H-75).
-        plan.independent.extend(first_record(seen).filter(|_| owners::quiet_at(seen).is_none()));
+        plan.independent.extend(first_record(observed).filter(|_| owners::quiet_at(observed).is_none()));
         return;
     };
-    plan.independent.extend(change(seen, record));
-    if seen.recovery.jobs_are_forbidden {
+    plan.independent.extend(change(observed, record));
+    if observed.recovery.jobs_are_forbidden {
         // Roles in a hosting cluster are not watched.
         plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(30)));
     }
-    let jobs = &seen.recovery.jobs;
+    let jobs = &observed.recovery.jobs;
     let others = jobs.iter().filter(|job| recovery.job.as_ref().is_none_or(|it| it.name != job.name));
     plan.independent
         .extend(others.map(|job| Effect::Act(Action::RemoveJob(job.name.clone(), job.uid.clone()))));
     let missing = recovery.job.clone().filter(|it| jobs.iter().all(|job| job.name != it.name));
     plan.independent.extend(missing.map(|job| Effect::Act(Action::StartJob(job))));
-    if record.copied_at.is_some() && !request::keeps_down(seen) && seen.ready() > 0 && !plan.disruptive {
+    if record.copied_at.is_some()
+        && !request::keeps_down(observed)
+        && observed.ready() > 0
+        && !plan.disruptive
+    {
         plan.independent.push(Effect::Act(Action::SeparateCopy));
         plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(2)));
     }
-    if record.has_old_tokens && record.phase == DataPhase::Serving && seen.ready() > 0 && !plan.disruptive {
+    if record.has_old_tokens && record.phase == DataPhase::Serving && observed.ready() > 0 && !plan.disruptive
+    {
         plan.independent.push(Effect::Act(Action::RevokeOldTokens));
         // The workload cluster may not answer.
         plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(30)));

@@ -13,20 +13,20 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::{AnyObject, Kind};
 use crate::cluster::rules::storage::kept_cas;
 
-pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
-    let origin = &seen.origin;
+pub(super) fn removals(observed: &Observed) -> Vec<Effect<Action>> {
+    let origin = &observed.origin;
     let copied: Vec<_> = origin.labels.keys().filter(|key| is_tracking(key)).collect();
     let has_any =
         |object: &AnyObject| !object.deleting && copied.iter().any(|key| object.labels.contains_key(*key));
     // A Secret without its owner may be a CA that the user now keeps in Git. The copy for kept data never is.
-    let kept_cas = kept_cas::copy(seen).map(|copy| &copy.uid);
+    let kept_cas = kept_cas::copy(observed).map(|copy| &copy.uid);
     let is_ours = |kind: Kind, object: &AnyObject| {
         origin.controls(object)
             || kept_cas == Some(&object.uid)
             || (kind != Kind::Secret && origin.ownership(object).is_own())
     };
     let patch = |what: ObjectId, object: &AnyObject| {
-        let asked = asked_for(seen, &what, object);
+        let asked = asked_for(observed, &what, object);
         let labels =
             copied.iter().copied().filter(|key| object.labels.contains_key(*key) && !asked.contains(*key));
         labels.clone().next()?;
@@ -35,31 +35,34 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
     };
     let mut effects = Vec::new();
     for kind in Kind::ALL {
-        let marked = kind.observed(seen).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
+        let marked = kind.observed(observed).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
         effects.extend(marked.filter_map(|it| patch(kind.id(&origin.namespace, &it.name), it)));
     }
     // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
-    for it in seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it)) {
+    for it in
+        observed.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it))
+    {
         effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
     }
     effects
 }
 
 /// A monitor or a backup that selects by such a label would otherwise match nothing, without a word.
-pub(super) fn warning(seen: &Observed) -> Event {
-    let keys: Vec<_> = seen.origin.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
+pub(super) fn warning(observed: &Observed) -> Event {
+    let keys: Vec<_> =
+        observed.origin.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
     let message = format!(
         "a deployment tool could prune generated objects by the labels {}, so they lose them; select those objects by \
          cluster={},app=k0smotron instead",
         keys.join(", "),
-        seen.origin.name
+        observed.origin.name
     );
     Event::warning(LABELS_REMOVED, message)
 }
 
 /// The parts of the spec that can give metadata to this object, as text. What they name would come back at once.
-fn asked_for(seen: &Observed, what: &ObjectId, object: &AnyObject) -> String {
-    let (spec, kind) = (&seen.spec, &*what.resource.kind);
+fn asked_for(observed: &Observed, what: &ObjectId, object: &AnyObject) -> String {
+    let (spec, kind) = (&observed.spec, &*what.resource.kind);
     let patches: Vec<_> = spec
         .patches
         .iter()
@@ -68,7 +71,9 @@ fn asked_for(seen: &Observed, what: &ObjectId, object: &AnyObject) -> String {
     let own = match kind {
         "Service" => json!(spec.service),
         "PersistentVolumeClaim" => json!(spec.persistence),
-        "Secret" if what.name == seen.names().secret("kubeconfig") => json!(spec.kubeconfig_secret_metadata),
+        "Secret" if what.name == observed.names().secret("kubeconfig") => {
+            json!(spec.kubeconfig_secret_metadata)
+        }
         _ => json!(null),
     };
     json!([patches, own]).to_string()

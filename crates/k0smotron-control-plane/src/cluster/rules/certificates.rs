@@ -8,7 +8,7 @@ use k0s::digest;
 use serde_json::json;
 use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
 
-use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Component, Origin};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -63,7 +63,7 @@ pub struct Certificates {
 /// digest of the CAs that the running pods were created with.
 pub(crate) fn check(
     wanted: &Wanted<'_>,
-    secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
+    secret: &dyn Fn(&str) -> Option<Object<SecretFact>>,
     has_run: bool,
     trusted: Option<&str>,
     now: Timestamp,
@@ -155,11 +155,11 @@ impl Certificates {
     }
 
     /// Replicas of NATS that run would not trust a new certificate.
-    pub(crate) fn check_nats(&mut self, seen: &Observed) {
-        let Some(name) = nats::secret_name(&seen.spec, &seen.origin.name) else { return };
-        match seen.secret(&name) {
-            None if seen.pods.is_empty() => self.nats_due = Some(name),
-            None if go_template::has_go_pods(seen) => {}
+    pub(crate) fn check_nats(&mut self, observed: &Observed) {
+        let Some(name) = nats::secret_name(&observed.spec, &observed.origin.name) else { return };
+        match observed.secret(&name) {
+            None if observed.pods.is_empty() => self.nats_due = Some(name),
+            None if go_template::has_go_pods(observed) => {}
             None => self.report(
                 reasons::CA_LOST,
                 format!(
@@ -167,11 +167,11 @@ impl Certificates {
                      generate a new one"
                 ),
             ),
-            Some(found) => _ = self.is_ours(&seen.origin, found),
+            Some(found) => _ = self.is_ours(&observed.origin, found),
         }
     }
 
-    fn is_ours(&mut self, origin: &Origin, found: &Seen<SecretFact>) -> bool {
+    fn is_ours(&mut self, origin: &Origin, found: &Object<SecretFact>) -> bool {
         let is_ours = origin.ownership(found).is_generated();
         if !is_ours {
             self.report(
@@ -186,7 +186,7 @@ impl Certificates {
     fn is_due(
         &mut self,
         wanted: &Wanted<'_>,
-        found: Option<Seen<SecretFact>>,
+        found: Option<Object<SecretFact>>,
         issued_for: &str,
         now: Timestamp,
     ) -> bool {
@@ -204,7 +204,7 @@ impl Certificates {
     fn check_etcd_certificates(
         &mut self,
         wanted: &Wanted<'_>,
-        secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
+        secret: &dyn Fn(&str) -> Option<Object<SecretFact>>,
         ca: Option<&(String, bool)>,
         now: Timestamp,
     ) {
@@ -256,12 +256,12 @@ impl Certificates {
 }
 
 /// When a certificate must be renewed, which is when a third of its lifetime is left (H-11); `None` if at once.
-fn renewal(found: &Seen<SecretFact>, issued_for: &str) -> Option<Timestamp> {
+fn renewal(found: &Object<SecretFact>, issued_for: &str) -> Option<Timestamp> {
     last_third(found)
         .filter(|_| found.annotation(ISSUED_FOR) == Some(&issued(issued_for, &found.fact.digest)))
 }
 
-fn last_third(found: &Seen<SecretFact>) -> Option<Timestamp> {
+fn last_third(found: &Object<SecretFact>) -> Option<Timestamp> {
     let (from, until) = found.fact.validity?;
     until.checked_sub(until.duration_since(from) / 3).ok()
 }
@@ -281,7 +281,7 @@ pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> Str
 /// Checks the Secret with the kubeconfig.
 pub(crate) fn check_kubeconfig(
     wanted: &Wanted<'_>,
-    found: Option<&Seen<SecretFact>>,
+    found: Option<&Object<SecretFact>>,
     server: &str,
     ca: &str,
     now: Timestamp,
@@ -309,9 +309,11 @@ pub(crate) fn is_named(wanted: &Wanted<'_>, purpose: CertificateType) -> bool {
 }
 
 /// Whether it does so for any purpose.
-pub(crate) fn any_is_named(seen: &Observed) -> bool {
+pub(crate) fn any_is_named(observed: &Observed) -> bool {
     let of_etcd =
-        ETCD_CERTIFICATES.iter().filter_map(|it| it.purpose()).filter(|_| seen.storage().runs_etcd());
-    let mut all = of_etcd.chain(seen.storage().cas());
-    all.any(|it| seen.spec.certificate_secret(&seen.origin.name, it) != seen.names().secret(it.as_str()))
+        ETCD_CERTIFICATES.iter().filter_map(|it| it.purpose()).filter(|_| observed.storage().runs_etcd());
+    let mut all = of_etcd.chain(observed.storage().cas());
+    all.any(|it| {
+        observed.spec.certificate_secret(&observed.origin.name, it) != observed.names().secret(it.as_str())
+    })
 }

@@ -24,15 +24,15 @@ pub enum Extent {
 }
 
 impl Extent {
-    pub fn of(seen: &Observed) -> Self {
-        let takes_over = recognition::is_due(seen);
-        if takes_over && let Some(obstacle) = recognition::obstacle(seen) {
+    pub fn of(observed: &Observed) -> Self {
+        let takes_over = recognition::is_due(observed);
+        if takes_over && let Some(obstacle) = recognition::obstacle(observed) {
             Self::Obstructed(obstacle)
-        } else if seen.deleting {
+        } else if observed.deleting {
             Self::Deletion
-        } else if seen.hosting != Hosting::Here && seen.origin.root_owner.is_none() {
+        } else if observed.hosting != Hosting::Here && observed.origin.root_owner.is_none() {
             Self::WithoutRootOwner
-        } else if !seen.former.is_empty() {
+        } else if !observed.former.is_empty() {
             Self::FormerCluster
         } else if takes_over {
             Self::TakeOver

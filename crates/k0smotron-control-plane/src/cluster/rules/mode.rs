@@ -30,19 +30,19 @@ pub enum Cause {
 }
 
 /// The operation for which all pods stop.
-pub fn operation(seen: &Observed) -> Option<Cause> {
-    if seen.stops_for_quorum() {
+pub fn operation(observed: &Observed) -> Option<Cause> {
+    if observed.stops_for_quorum() {
         Some(Cause::LostQuorum)
-    } else if hibernation::is_wanted(seen) {
+    } else if hibernation::is_wanted(observed) {
         Some(Cause::Hibernation)
-    } else if request::keeps_down(seen) {
+    } else if request::keeps_down(observed) {
         Some(Cause::Restore)
     } else {
-        new_cas::have_begun(seen).then_some(Cause::NewCas)
+        new_cas::have_begun(observed).then_some(Cause::NewCas)
     }
 }
 
 /// Whether there is such an operation.
-pub fn is_down(seen: &Observed) -> bool {
-    operation(seen).is_some()
+pub fn is_down(observed: &Observed) -> bool {
+    operation(observed).is_some()
 }

@@ -1,6 +1,6 @@
 //! The preflight of every disruption: one table says which state blocks it (H-103).
 
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::observed::Observed;
 
 /// One of the two StatefulSets.
@@ -13,12 +13,12 @@ pub enum Set {
 impl Set {
     pub const BOTH: [Self; 2] = [Self::Etcd, Self::ControlPlane];
 
-    pub fn pods(self, seen: &Observed) -> &[Seen<PodFact>] {
-        if self == Self::Etcd { &seen.etcd_pods } else { &seen.pods }
+    pub fn pods(self, observed: &Observed) -> &[Object<PodFact>] {
+        if self == Self::Etcd { &observed.etcd_pods } else { &observed.pods }
     }
 
-    pub fn of(self, seen: &Observed) -> Option<&Seen<SetFact>> {
-        if self == Self::Etcd { seen.etcd.as_ref() } else { seen.control_plane.as_ref() }
+    pub fn of(self, observed: &Observed) -> Option<&Object<SetFact>> {
+        if self == Self::Etcd { observed.etcd.as_ref() } else { observed.control_plane.as_ref() }
     }
 }
 

@@ -13,15 +13,16 @@ impl Situation<'_> {
     /// If the chosen templates would begin such a change, chooses them again with its blocker. The image comes first, or
     /// the Snapshot would grow old while the image is missing.
     pub(super) fn hold_until_prepared(&mut self) -> Result<(), ValidationError> {
-        self.keeps_pod = data_volume::needs_new_pod(self.seen, self.template.as_ref());
+        self.keeps_pod = data_volume::needs_new_pod(self.observed, self.template.as_ref());
         if self.keeps_pod {
             return self.choose_templates();
         }
-        self.image_check = self.template.as_ref().and_then(|it| image_check::of(self.seen, &self.wanted, it));
+        self.image_check =
+            self.template.as_ref().and_then(|it| image_check::of(self.observed, &self.wanted, it));
         if !self.image_is_unproven() {
             let chosen =
                 [(Set::ControlPlane, self.template.as_ref()), (Set::Etcd, self.etcd_template.as_ref())];
-            self.held_upgrade = before::upgrade(self.seen, chosen);
+            self.held_upgrade = before::upgrade(self.observed, chosen);
             if self.held_upgrade.is_none() {
                 return Ok(());
             }

@@ -23,8 +23,8 @@ impl Situation<'_> {
     }
 
     fn has(&self, blocker: Blocker) -> bool {
-        let (seen, etcd) = (self.seen, self.membership.as_ref());
-        let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
+        let (observed, etcd) = (self.observed, self.membership.as_ref());
+        let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
         let members = self.record().map_or(usize::MAX, |record| record.members.len());
         match blocker {
             Blocker::CertificatesUnusable => self.certificates.unusable,
@@ -33,34 +33,36 @@ impl Situation<'_> {
                 self.certificates.problem.is_some() || self.certificates.digest.is_none()
             }
             Blocker::KeysUnusable => self.rotation.holds_servers(),
-            Blocker::DataSourceMissing => seen.source.missing().is_some(),
-            Blocker::DataEndsWithPods => hibernation::data_loss(seen).is_some(),
+            Blocker::DataSourceMissing => observed.source.missing().is_some(),
+            Blocker::DataEndsWithPods => hibernation::data_loss(observed).is_some(),
             Blocker::DatabaseOnEmptyDir => self.keeps_pod,
-            Blocker::NodeDraining(set) => set == self.database() && only_copy::draining(seen).is_some(),
-            Blocker::PvcsDeleted(set) => set == self.database() && deleted::needed(seen).is_some(),
-            Blocker::AnyPvcDeleted => deleted::of(seen).is_some(),
+            Blocker::NodeDraining(set) => set == self.database() && only_copy::draining(observed).is_some(),
+            Blocker::PvcsDeleted(set) => set == self.database() && deleted::needed(observed).is_some(),
+            Blocker::AnyPvcDeleted => deleted::of(observed).is_some(),
             Blocker::UpgradeBlocked => self.blocked.is_some(),
             Blocker::EtcdUpgradeBlocked => {
-                self.blocked.is_some() && upgrade::blocked_etcd(seen, &self.wanted).is_some()
+                self.blocked.is_some() && upgrade::blocked_etcd(observed, &self.wanted).is_some()
             }
             Blocker::ImageUnproven => self.image_is_unproven(),
             Blocker::SnapshotMissing(set) => {
                 self.held_upgrade.as_ref().is_some_and(|it| it.sets.contains(&set))
             }
             // The pods that recover a quorum are made from the template of etcd, so a deleted StatefulSet must come back.
-            Blocker::Down => mode::is_down(seen) && !(seen.stops_for_quorum() && seen.etcd.is_none()),
+            Blocker::Down => {
+                mode::is_down(observed) && !(observed.stops_for_quorum() && observed.etcd.is_none())
+            }
             Blocker::TemplateHeldBack => self.templates_held_back,
             Blocker::TemplateChanging(Set::ControlPlane) => {
                 self.template.as_ref().is_some_and(|it| it.is_new)
             }
             Blocker::TemplateChanging(Set::Etcd) => self.etcd_template.as_ref().is_some_and(|it| it.is_new),
-            Blocker::SuccessorRefused(set) => set.of(seen).is_some_and(|set| {
-                seen.refused_successors.iter().any(|refused| refused.revision == set.fact.update_revision)
+            Blocker::SuccessorRefused(set) => set.of(observed).is_some_and(|set| {
+                observed.refused_successors.iter().any(|refused| refused.revision == set.fact.update_revision)
             }),
-            Blocker::MostNodesDown => dead::most_are_down(seen),
-            Blocker::PodOnDeadNode => survivor::dead_node(seen).is_some(),
+            Blocker::MostNodesDown => dead::most_are_down(observed),
+            Blocker::PodOnDeadNode => survivor::dead_node(observed).is_some(),
             Blocker::QuorumLost => etcd.is_some() && ready < quorum(members),
-            Blocker::EtcdDegraded => etcd.is_some() && ready < members.max(seen.etcd_pods.len()),
+            Blocker::EtcdDegraded => etcd.is_some() && ready < members.max(observed.etcd_pods.len()),
             Blocker::TwoMembers => members == 2,
             Blocker::MemberChanging => {
                 self.record().is_some_and(|record| record.joining.is_some())
@@ -71,11 +73,13 @@ impl Situation<'_> {
                 !matches!(self.etcd_restart.0, Restart::Nothing | Restart::OutsideWindow(_))
             }
             Blocker::ComponentsUnproven => self.halt().is_some(),
-            Blocker::VolumeInUse => seen.recovery.pending.is_some() && switch::hands_over_sqlite(seen),
-            Blocker::SurgeEnding => surge::check_ends(seen, self.template.as_ref()),
-            Blocker::SecondPodUnsafe => database_in_pod::forbids_second_pod(seen),
+            Blocker::VolumeInUse => {
+                observed.recovery.pending.is_some() && switch::hands_over_sqlite(observed)
+            }
+            Blocker::SurgeEnding => surge::check_ends(observed, self.template.as_ref()),
+            Blocker::SecondPodUnsafe => database_in_pod::forbids_second_pod(observed),
             Blocker::WindowClosed => {
-                window::closed_until(&seen.spec, seen.now).is_some() && !surge::has_begun(seen)
+                window::closed_until(&observed.spec, observed.now).is_some() && !surge::has_begun(observed)
             }
         }
     }

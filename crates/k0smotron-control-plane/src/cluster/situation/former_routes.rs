@@ -10,12 +10,12 @@ use crate::cluster::rules::address::routing;
 
 /// Whether there are any.
 pub fn exist(situation: &Situation<'_>) -> bool {
-    let seen = &situation.seen.routes;
-    if seen.objects.is_empty() {
+    let observed = &situation.observed.routes;
+    if observed.objects.is_empty() {
         return false;
     }
-    let wanted = wanted_routes(&situation.wanted, seen, false);
-    seen.objects.iter().any(|live| {
+    let wanted = wanted_routes(&situation.wanted, observed, false);
+    observed.objects.iter().any(|live| {
         let covers = |route: &Route<'_>| live.fact.hosts.iter().all(|host| route.hosts.contains(host));
         !wanted.iter().any(|route| route.name == live.name && covers(route))
     })
@@ -23,10 +23,10 @@ pub fn exist(situation: &Situation<'_>) -> bool {
 
 /// Since when they have not been needed. The time starts again if the new address stops working.
 pub fn unused_since(situation: &Situation<'_>) -> Option<Timestamp> {
-    let seen = situation.seen;
-    let unused = exist(situation) && situation.is_rolled_out() && routing::problem(seen).is_none();
-    let since = seen.status.routing.as_ref().and_then(|status| status.former_unused_since.as_ref());
-    unused.then(|| since.map_or(seen.now, |since| since.0))
+    let observed = situation.observed;
+    let unused = exist(situation) && situation.is_rolled_out() && routing::problem(observed).is_none();
+    let since = observed.status.routing.as_ref().and_then(|status| status.former_unused_since.as_ref());
+    unused.then(|| since.map_or(observed.now, |since| since.0))
 }
 
 /// When they are removed.
@@ -36,5 +36,5 @@ pub fn until(situation: &Situation<'_>) -> Option<Timestamp> {
 
 /// Whether that time has come.
 pub fn are_due(situation: &Situation<'_>) -> bool {
-    until(situation).is_some_and(|until| until <= situation.seen.now)
+    until(situation).is_some_and(|until| until <= situation.observed.now)
 }

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 
 use super::Situation;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::objects::script;
 use crate::cluster::rules::from_go::{conversion::Conversion, go_template, keys};
 use crate::cluster::rules::mode::{self, Cause, Mode};
@@ -17,22 +17,26 @@ use crate::cluster::rules::storage::{database_in_pod, deleted, growth::Stage, lo
 
 impl Situation<'_> {
     pub(super) fn derive_mode(&self) -> Mode {
-        let (seen, template) = (self.seen, self.template.as_ref());
-        let is_stopped = hibernation::is_stopped(seen);
-        let has_ended = seen.pods.is_empty() && (is_stopped || seen.control_plane.is_none());
-        match mode::operation(seen) {
-            Some(cause) if has_ended && seen.data_phase() != DataPhase::Stopping => Mode::Stopped(cause),
+        let (observed, template) = (self.observed, self.template.as_ref());
+        let is_stopped = hibernation::is_stopped(observed);
+        let has_ended = observed.pods.is_empty() && (is_stopped || observed.control_plane.is_none());
+        match mode::operation(observed) {
+            Some(cause) if has_ended && observed.data_phase() != DataPhase::Stopping => Mode::Stopped(cause),
             Some(cause) => Mode::Stopping(cause),
             None if self.loss.is_some_and(Loss::stops_pods) => Mode::Stopped(Cause::DataLost),
-            None if hibernation::waits_for_data_source(seen, template) => {
+            None if hibernation::waits_for_data_source(observed, template) => {
                 Mode::Stopping(Cause::StaleTemplate("data source"))
             }
             // A restore has brought keys that the template lacks.
-            None if is_stopped && template.is_some_and(|it| !rotation::allows(seen, &it.body)) => {
+            None if is_stopped && template.is_some_and(|it| !rotation::allows(observed, &it.body)) => {
                 Mode::Stopping(Cause::StaleTemplate("keyring"))
             }
             None if self.conversion == Conversion::Stopping => Mode::Stopping(Cause::GoConversion),
-            None if self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd)) => {
+            None if self
+                .membership
+                .as_ref()
+                .is_some_and(|etcd| hibernation::waits_for_etcd(observed, etcd)) =>
+            {
                 Mode::Starting
             }
             None => Mode::Running,
@@ -40,34 +44,34 @@ impl Situation<'_> {
     }
 
     pub(super) fn derive_replicas(&mut self) {
-        let seen = self.seen;
+        let observed = self.observed;
         if self.mode != Mode::Running {
             self.replicas = 0;
-        } else if surge::grown(seen).is_some()
-            && !surge::check_ends(seen, self.template.as_ref())
+        } else if surge::grown(observed).is_some()
+            && !surge::check_ends(observed, self.template.as_ref())
             && self.first_pod_restarts()
         {
             self.replicas = 2;
-        } else if database_in_pod::forbids_second_pod(seen) {
+        } else if database_in_pod::forbids_second_pod(observed) {
             self.replicas = 1;
         }
     }
 
     /// The next restart in a StatefulSet. None is pending where not even a repair is permitted, so nothing waits for it.
     pub(super) fn next_restart(&self, set: Set) -> (Restart, Urgency) {
-        let seen = self.seen;
-        let mut pods = seen.placement.reachable(set.pods(seen));
+        let observed = self.observed;
+        let mut pods = observed.placement.reachable(set.pods(observed));
         let (rollout, urgency) = if set == Set::Etcd {
             (self.etcd_rollout(&pods), self.etcd_urgency())
         } else {
             // Pods that the StatefulSet is about to remove need no restart, and those that it would not create again get none.
-            let end = dead::blocked_from(seen).unwrap_or(i32::MAX).min(self.replicas);
+            let end = dead::blocked_from(observed).unwrap_or(i32::MAX).min(self.replicas);
             pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
             (self.control_plane_rollout(&pods), self.urgency(set))
         };
         let next = rollout.as_ref().map_or(Restart::Nothing, Rollout::next);
         match next {
-            Restart::Pod { repair: true, ref name, .. } if !deleted::ends_with(seen, name) => {
+            Restart::Pod { repair: true, ref name, .. } if !deleted::ends_with(observed, name) => {
                 (next, Urgency::SafeRepair)
             }
             _ if self.permit(Disruption::Restart(set, Urgency::Repair)).is_err() => {
@@ -81,18 +85,18 @@ impl Situation<'_> {
 
     /// Why outdated control plane pods stay, although the new ones are Ready (H-106).
     pub(in crate::cluster) fn halt(&self) -> Option<health::Halt> {
-        let pods: Vec<_> = self.seen.pods.iter().filter(|pod| !pod.deleting).collect();
+        let pods: Vec<_> = self.observed.pods.iter().filter(|pod| !pod.deleting).collect();
         let rollout = self.control_plane_rollout(&pods)?;
         let [old, new] = [false, true].map(|is_new| {
             let those = pods.iter().filter(|pod| rollout.is_current(pod) == is_new);
             those.map(|pod| pod.name.as_str()).collect::<Vec<_>>()
         });
-        self.seen.health.as_ref()?.halt(&old, &new)
+        self.observed.health.as_ref()?.halt(&old, &new)
     }
 
     /// A full etcd needs a restart to use more space.
     pub(in crate::cluster) fn etcd_urgency(&self) -> Urgency {
-        if self.seen.space.usage.is_some_and(|it| it.is_full) {
+        if self.observed.space.usage.is_some_and(|it| it.is_full) {
             Urgency::Urgent
         } else {
             self.urgency(Set::Etcd)
@@ -105,23 +109,26 @@ impl Situation<'_> {
             && self.growths.first().is_some_and(|it| {
                 it.stage() == Stage::ReplacingStatefulSet && it.set().name == self.wanted.names.etcd()
             });
-        let cannot_wait = self_growth::cannot_wait(self.seen, set, &self.remounts, is_replaced);
+        let cannot_wait = self_growth::cannot_wait(self.observed, set, &self.remounts, is_replaced);
         if cannot_wait { Urgency::Urgent } else { Urgency::Routine }
     }
 
     /// Whether it is about to restart or not back yet.
     fn first_pod_restarts(&self) -> bool {
-        let first: Vec<_> = self.seen.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
+        let first: Vec<_> = self.observed.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
         !self.control_plane_applied()
             || self.control_plane_rollout(&first).is_some_and(|rollout| !rollout.is_at_rest())
     }
 
     /// The rollout of the control plane pods.
-    pub(crate) fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
-        let set = self.seen.control_plane.as_ref()?;
+    pub(crate) fn control_plane_rollout<'b>(
+        &'b self,
+        pods: &'b [&'b Object<PodFact>],
+    ) -> Option<Rollout<'b>> {
+        let set = self.observed.control_plane.as_ref()?;
         let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
         // Go's script does not tell where the data is while the data source cannot be read.
-        let is_unknown = go_template::is_in(set) && self.seen.source.missing().is_some();
+        let is_unknown = go_template::is_in(set) && self.observed.source.missing().is_some();
         // If the data is deleted with the pod, its script restarts the container instead (H-12).
         let keeps_data =
             !(self.wanted.loses_data_with_its_pod() || script::restarts_itself(set) || is_unknown);
@@ -130,22 +137,22 @@ impl Situation<'_> {
             pods,
             replicas: self.replicas,
             expires: keeps_data,
-            expiry: keys::expiry(self.seen, &self.wanted),
+            expiry: keys::expiry(self.observed, &self.wanted),
             after: after.filter(|_| keeps_data),
             remount: &self.remounts,
             last: None,
             parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.seen.now).filter(|_| {
-                !surge::has_begun(self.seen) && self.urgency(Set::ControlPlane) == Urgency::Routine
+            closed_until: window::closed_until(self.wanted.spec, self.observed.now).filter(|_| {
+                !surge::has_begun(self.observed) && self.urgency(Set::ControlPlane) == Urgency::Routine
             }),
-            now: self.seen.now,
+            now: self.observed.now,
         })
     }
 
     /// The rollout of the etcd pods.
-    pub(crate) fn etcd_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
-        let set = self.seen.etcd.as_ref()?;
+    pub(crate) fn etcd_rollout<'b>(&'b self, pods: &'b [&'b Object<PodFact>]) -> Option<Rollout<'b>> {
+        let set = self.observed.etcd.as_ref()?;
         let live = self.membership.as_ref().and_then(|membership| membership.live.as_ref());
         let leader = live.and_then(|live| live.members.iter().find(|member| member.leader));
         Some(Rollout {
@@ -159,9 +166,9 @@ impl Situation<'_> {
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.seen.now)
+            closed_until: window::closed_until(self.wanted.spec, self.observed.now)
                 .filter(|_| self.etcd_urgency() == Urgency::Routine),
-            now: self.seen.now,
+            now: self.observed.now,
         })
     }
 

@@ -10,18 +10,22 @@ use crate::cluster::rules::permits::Disruption;
 impl Situation<'_> {
     /// How an etcd without a quorum can restart, once its members have been asked.
     pub(in crate::cluster) fn recovery_offer(&self) -> Option<RecoveryOffer> {
-        self.seen.recovery.quorum.answers.as_ref()?;
-        survivor::offer(self.seen, self.membership.as_ref()?, self.permit(Disruption::RecoverQuorum).err())
+        self.observed.recovery.quorum.answers.as_ref()?;
+        survivor::offer(
+            self.observed,
+            self.membership.as_ref()?,
+            self.permit(Disruption::RecoverQuorum).err(),
+        )
     }
 
     /// The recovery comes before a restore or a final Snapshot, which would start etcd on the volume that it works on.
     pub(super) fn derive_quorum_recovery(&mut self) {
         let Some(etcd) = &self.membership else { return };
-        if let Some(next) = regain::next(self.seen, etcd, self.recovery_offer().as_ref()) {
+        if let Some(next) = regain::next(self.observed, etcd, self.recovery_offer().as_ref()) {
             self.sooner(next.timer);
             self.recovery = next;
         }
-        if regain::holds_members(self.seen) {
+        if regain::holds_members(self.observed) {
             self.member_step = MemberStep::Wait(
                 "the other members' volumes are kept until the API is available again".to_owned(),
             );

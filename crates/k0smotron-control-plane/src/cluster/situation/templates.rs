@@ -14,16 +14,19 @@ use crate::cluster::rules::storage::{lists, space};
 
 impl Situation<'_> {
     pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
-        self.wanted.without_watch_cache = lists::need_the_database(self.seen) && !self.keeps_watch_cache();
+        self.wanted.without_watch_cache =
+            lists::need_the_database(self.observed) && !self.keeps_watch_cache();
         let held_back = self.permit(Disruption::NewTemplate(Set::ControlPlane, Urgency::Routine)).is_err();
-        if let Some(endpoint) =
-            self.discovered().filter(|_| !held_back && self.seen.origin.go.is_some()).map(|it| it.digest())
+        if let Some(endpoint) = self
+            .discovered()
+            .filter(|_| !held_back && self.observed.origin.go.is_some())
+            .map(|it| it.digest())
         {
-            self.conversion = conversion::of_control_plane(self.seen, &self.wanted, &endpoint);
+            self.conversion = conversion::of_control_plane(self.observed, &self.wanted, &endpoint);
         }
         self.templates_held_back = held_back || matches!(self.conversion, Conversion::NeedsConsent(_));
         let trusted_cas = self.certificates.digest.clone().unwrap_or_default();
-        let live = self.seen.control_plane.as_ref();
+        let live = self.observed.control_plane.as_ref();
         let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
@@ -34,7 +37,7 @@ impl Situation<'_> {
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
-                    data_source: hibernation::data_source(self.seen),
+                    data_source: hibernation::data_source(self.observed),
                     body: images::recorded(customise::template(
                         &self.wanted,
                         customise::CONTROL_PLANE,
@@ -42,10 +45,10 @@ impl Situation<'_> {
                     )?),
                     held_back,
                 };
-                correction::choose(self.seen, &self.wanted, Set::ControlPlane, candidate)
-                    .map(|template| template.still_moving(live, &self.seen.pods))
-                    .map(|template| rollback::guard(self.seen, Set::ControlPlane, template, held_back))
-                    .map(|template| surge::with_check(self.seen, template))
+                correction::choose(self.observed, &self.wanted, Set::ControlPlane, candidate)
+                    .map(|template| template.still_moving(live, &self.observed.pods))
+                    .map(|template| rollback::guard(self.observed, Set::ControlPlane, template, held_back))
+                    .map(|template| surge::with_check(self.observed, template))
             }
             None => live.map(Template::of),
         };
@@ -58,7 +61,7 @@ impl Situation<'_> {
     /// Whether the pods keep a stored template whose config Secret has the watch cache on. That Secret must keep its name, so
     /// that it can be written again (H-28).
     fn keeps_watch_cache(&self) -> bool {
-        let Some((set, discovered)) = self.seen.control_plane.as_ref().zip(self.discovered()) else {
+        let Some((set, discovered)) = self.observed.control_plane.as_ref().zip(self.discovered()) else {
             return false;
         };
         set.fact.replicas > 0
@@ -69,17 +72,18 @@ impl Situation<'_> {
 
     fn choose_etcd_template(&mut self, trusted_cas: String) -> Result<(), ValidationError> {
         let held_back = self.permit(Disruption::NewTemplate(Set::Etcd, self.etcd_urgency())).is_err();
-        if conversion::etcd_stays(self.seen, &self.wanted) {
-            self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        if conversion::etcd_stays(self.observed, &self.wanted) {
+            self.etcd_template = self.observed.etcd.as_ref().map(Template::of);
         } else if self.wanted.runs_etcd() {
             let (inputs, mut body) = (inputs::etcd(&self.wanted), objects::etcd::template(&self.wanted));
-            let former = self.seen.etcd.as_ref().and_then(|set| rollback::proven_image(self.seen, set));
+            let former =
+                self.observed.etcd.as_ref().and_then(|set| rollback::proven_image(self.observed, set));
             if (former.as_deref().and_then(minor), minor(&self.wanted.etcd_image))
                 == (Some((3, 5)), Some((3, 6)))
             {
                 objects::etcd::snapshot_early(&mut body);
             }
-            if space::fits_quota(self.seen) {
+            if space::fits_quota(self.observed) {
                 etcd_quota::fit(&mut body);
             }
             let candidate = Candidate {
@@ -92,9 +96,9 @@ impl Situation<'_> {
                 body: images::recorded(customise::template(&self.wanted, customise::ETCD, body)?),
                 held_back,
             };
-            self.etcd_template = correction::choose(self.seen, &self.wanted, Set::Etcd, candidate)
-                .map(|template| upgrade::with_way_back(self.seen, template))
-                .map(|template| rollback::guard(self.seen, Set::Etcd, template, held_back));
+            self.etcd_template = correction::choose(self.observed, &self.wanted, Set::Etcd, candidate)
+                .map(|template| upgrade::with_way_back(self.observed, template))
+                .map(|template| rollback::guard(self.observed, Set::Etcd, template, held_back));
         }
         Ok(())
     }
@@ -103,8 +107,8 @@ impl Situation<'_> {
     /// members of etcd are maintained all the same.
     pub(super) fn keep_templates(&mut self) {
         self.templates_held_back = true;
-        self.template = self.seen.control_plane.as_ref().map(Template::of);
-        self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        self.template = self.observed.control_plane.as_ref().map(Template::of);
+        self.etcd_template = self.observed.etcd.as_ref().map(Template::of);
         self.config_secret =
             self.template.as_ref().and_then(|template| config_secret(&template.body["spec"]));
     }

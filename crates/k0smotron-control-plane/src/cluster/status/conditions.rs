@@ -36,7 +36,7 @@ use crate::cluster::situation::Situation;
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
-    let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.seen));
+    let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.observed));
     let etcd = situation.membership.as_ref().map(|membership| super::etcd::healthy(situation, membership));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
     let loss = situation.loss.map(|loss| {
@@ -44,7 +44,7 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
             reconciled::TYPE,
             false,
             reconciled::DATA_MISSING,
-            loss.message(situation.seen, &situation.wanted),
+            loss.message(situation.observed, &situation.wanted),
         )
     });
     // A lost quorum does not count, because members on a node that has stopped reporting may still serve.
@@ -58,32 +58,32 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     conditions.extend(etcd);
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
     // A restore needs a valid spec, and `Available` reports the loss anyway.
-    let is_first = situation.seen.followed.is_current() && !matches!(step, Step::Refuse(..));
+    let is_first = situation.observed.followed.is_current() && !matches!(step, Step::Refuse(..));
     conditions.push(loss.filter(|_| is_first).unwrap_or_else(|| reconciled(situation, step)));
-    conditions.extend(hosting(situation.seen));
+    conditions.extend(hosting(situation.observed));
     conditions
 }
 
 /// The conditions of a cluster whose spec is invalid and has never been valid.
-pub(super) fn of_rejected(seen: &Observed, errors: &[ValidationError]) -> Vec<Condition> {
+pub(super) fn of_rejected(observed: &Observed, errors: &[ValidationError]) -> Vec<Condition> {
     let reconciled =
-        Condition::new(reconciled::TYPE, false, reason_for(seen, errors), ValidationError::join(errors));
-    let functional = functional(seen);
+        Condition::new(reconciled::TYPE, false, reason_for(observed, errors), ValidationError::join(errors));
+    let functional = functional(observed);
     let cause = if functional.status == ConditionStatus::True { &functional } else { &reconciled };
     vec![available(std::slice::from_ref(cause)), functional, reconciled]
 }
 
 /// The conditions of a cluster that is being deleted.
-pub(super) fn of_deleted(seen: &Observed, message: &str) -> Vec<Condition> {
+pub(super) fn of_deleted(observed: &Observed, message: &str) -> Vec<Condition> {
     vec![
         Condition::new(available::TYPE, false, available::DELETING, "the cluster is being deleted"),
-        functional(seen),
+        functional(observed),
         Condition::new(deleting::TYPE, true, deleting::WAITING_FOR_PODS, message),
     ]
 }
 
 /// The conditions about generated objects as they were last written. Some rules remember by them what they were waiting for.
-pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> {
+pub(super) fn last_observed(observed: &Observed) -> impl Iterator<Item = Condition> {
     let types = [
         functional::TYPE,
         kubeconfig::TYPE,
@@ -99,9 +99,9 @@ pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> 
         api::reasons::cluster::restoring::TYPE,
         api::reasons::snapshot::backup_ready::TYPE,
     ];
-    let of_deletion = (!seen.deleting).then_some(deleting::TYPE);
+    let of_deletion = (!observed.deleting).then_some(deleting::TYPE);
     types.into_iter().chain(of_deletion).filter_map(|type_| {
-        let last = cluster_api::conditions::find(&seen.status.conditions, type_)?;
+        let last = cluster_api::conditions::find(&observed.status.conditions, type_)?;
         let status =
             if last.status == "Unknown" { ConditionStatus::Unknown } else { (last.status == "True").into() };
         Some(Condition::copied(type_, status, &*last.reason, &*last.message))
@@ -109,8 +109,8 @@ pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> 
 }
 
 /// Condition `HostingClusterReachable`, if the pods run in another cluster.
-pub(super) fn hosting(seen: &Observed) -> Option<Condition> {
-    match &seen.hosting {
+pub(super) fn hosting(observed: &Observed) -> Option<Condition> {
+    match &observed.hosting {
         Hosting::Here | Hosting::Connecting => None,
         Hosting::Unusable(problem, message) => {
             Some(Condition::new(reachable::TYPE, false, problem.reason(), message))
@@ -122,21 +122,21 @@ pub(super) fn hosting(seen: &Observed) -> Option<Condition> {
 }
 
 /// Condition `Reconciled` for a spec with these errors.
-pub fn invalid_spec(seen: &Observed, errors: &[ValidationError]) -> Condition {
+pub fn invalid_spec(observed: &Observed, errors: &[ValidationError]) -> Condition {
     let mut message = ValidationError::join(errors);
-    if accepted::record_of(seen).is_some() {
+    if accepted::record_of(observed).is_some() {
         message.push_str("; until this is corrected, the last valid spec is followed");
     }
-    Condition::new(reconciled::TYPE, false, reason_for(seen, errors), message)
+    Condition::new(reconciled::TYPE, false, reason_for(observed, errors), message)
 }
 
 /// An obstacle has a reason of its own, because it may go away without a change of the spec.
-fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
+fn reason_for(observed: &Observed, errors: &[ValidationError]) -> Reason {
     let is_of_patch = |error: &ValidationError| {
         error.path.starts_with("spec.patches")
             || error.path.split(',').any(|path| path.ends_with(".podTemplate"))
     };
-    match seen.routes.obstacle.as_ref().map(Obstacle::explained) {
+    match observed.routes.obstacle.as_ref().map(Obstacle::explained) {
         Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
         _ if errors.iter().all(is_of_patch) => reconciled::INVALID_PATCH,
         _ => reconciled::INVALID_SPEC,
@@ -162,26 +162,26 @@ fn kept_asleep(situation: &Situation<'_>) -> Option<Condition> {
     Some(Condition::new(functional::TYPE, false, functional::HIBERNATED, message))
 }
 
-fn functional(seen: &Observed) -> Condition {
-    if mode::is_down(seen) && (hibernation::is_stopped(seen) || seen.pods.is_empty()) {
-        let message = match seen.pods.len() + seen.etcd_pods.len() {
+fn functional(observed: &Observed) -> Condition {
+    if mode::is_down(observed) && (hibernation::is_stopped(observed) || observed.pods.is_empty()) {
+        let message = match observed.pods.len() + observed.etcd_pods.len() {
             0 => "the cluster is hibernated; set spec.hibernate to false to wake it",
             _ => "the cluster is hibernated, and its last pods are ending",
         };
         return Condition::new(functional::TYPE, false, functional::HIBERNATED, message);
     }
-    if seen.ready() > 0 {
+    if observed.ready() > 0 {
         return Condition::new(functional::TYPE, true, functional::KUBE_SYSTEM_NAMESPACE_FOUND, "");
     }
-    if seen.control_plane.is_none() {
+    if observed.control_plane.is_none() {
         let message = "the StatefulSet of the control plane does not exist";
         return Condition::new(functional::TYPE, false, functional::NOT_FOUND, message);
     }
-    let message = seen
+    let message = observed
         .pod_refusal()
-        .or_else(|| Some(dead::problem(seen)?.1))
-        .or_else(|| Some(pod_problem(&seen.pods)? + &image_check::remedy(seen)))
-        .or_else(|| pod_problem(&seen.etcd_pods))
+        .or_else(|| Some(dead::problem(observed)?.1))
+        .or_else(|| Some(pod_problem(&observed.pods)? + &image_check::remedy(observed)))
+        .or_else(|| pod_problem(&observed.etcd_pods))
         .unwrap_or_else(|| "no replica is Ready yet".to_owned());
     Condition::new(functional::TYPE, false, functional::NO_READY_REPLICAS, message)
 }
@@ -193,7 +193,7 @@ fn kubeconfig(situation: &Situation<'_>) -> Condition {
             format!("somebody else has created Secret {name}, so it is left alone; delete or rename it");
         return Condition::new(kubeconfig::TYPE, false, kubeconfig::NOT_OURS, message);
     }
-    if situation.seen.secret(&name).is_some() {
+    if situation.observed.secret(&name).is_some() {
         return Condition::new(kubeconfig::TYPE, true, kubeconfig::CREATED, "");
     }
     let message = "the kubeconfig Secret is created when the first replica is Ready";
@@ -204,13 +204,13 @@ fn exposed(situation: &Situation<'_>) -> Condition {
     match &situation.exposure {
         Exposure::Waiting(reason, message) => Condition::new(exposed::TYPE, false, *reason, message.clone()),
         Exposure::Known(endpoint) => {
-            let (seen, spec) = (situation.seen, situation.wanted.spec);
+            let (observed, spec) = (situation.observed, situation.wanted.spec);
             // Condition `Reconciled` tells of routes that are not in use yet.
-            let in_use = seen.routes.next.is_none();
-            if let Some((reason, message)) = routing::problem(seen).filter(|_| in_use) {
+            let in_use = observed.routes.next.is_none();
+            if let Some((reason, message)) = routing::problem(observed).filter(|_| in_use) {
                 return Condition::new(exposed::TYPE, false, reason, message);
             }
-            if let Some(node) = situation.published().and_then(|it| published::dead_node(seen, it)) {
+            if let Some(node) = situation.published().and_then(|it| published::dead_node(observed, it)) {
                 let message = format!(
                     "the API address is that of node {node}, which is down; start the node again, or rejoin \
                      the workers once the address has moved to another node"
@@ -224,7 +224,7 @@ fn exposed(situation: &Situation<'_>) -> Condition {
                 _ => exposed::CLUSTER_WITH_EXTERNAL_ADDRESS,
             };
             let address = endpoint.host_and_port();
-            let message = match routing::doubt(seen).filter(|_| in_use) {
+            let message = match routing::doubt(observed).filter(|_| in_use) {
                 None if situation.outgoing.is_some() => {
                     format!("{address} is published as soon as a pod serves it")
                 }
@@ -250,32 +250,33 @@ fn certificates(situation: &Situation<'_>) -> Condition {
 }
 
 fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
-    let seen = situation.seen;
+    let observed = situation.observed;
     if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
         return None;
     }
-    let (_, digest) = dynamic_config::in_force(seen, &situation.wanted);
-    if let Some(failure) = seen.push_failure(&digest) {
-        let reason = if failure.refused { config_applied::REJECTED } else { patience::of_config(seen, true) };
+    let (_, digest) = dynamic_config::in_force(observed, &situation.wanted);
+    if let Some(failure) = observed.push_failure(&digest) {
+        let reason =
+            if failure.refused { config_applied::REJECTED } else { patience::of_config(observed, true) };
         return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
     }
-    let known = seen.known_config();
+    let known = observed.known_config();
     // A stored status may have no port, and an upgrade must not make its cluster look stalled.
-    let is_chosen = |port: i32| chosen_agent_port(seen, &situation.wanted) == Some(port);
+    let is_chosen = |port: i32| chosen_agent_port(observed, &situation.wanted) == Some(port);
     if known.as_ref().is_some_and(|known| known.digest == digest && known.agent_port.is_none_or(is_chosen)) {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
     }
     known?;
-    let why = seen.workload.as_ref().and_then(|workload| workload.why_not());
+    let why = observed.workload.as_ref().and_then(|workload| workload.why_not());
     let message = why.unwrap_or("spec.k0sConfig is about to be applied");
-    Some(Condition::new(config_applied::TYPE, false, patience::of_config(seen, why.is_some()), message))
+    Some(Condition::new(config_applied::TYPE, false, patience::of_config(observed, why.is_some()), message))
 }
 
 fn scaling(situation: &Situation<'_>) -> Condition {
-    let Some(set) = &situation.seen.control_plane else {
+    let Some(set) = &situation.observed.control_plane else {
         return Condition::new(scaling::TYPE, false, scaling::NOT_FOUND, "");
     };
-    let (wanted, present) = (set.fact.replicas, count(situation.seen.pods.len()));
+    let (wanted, present) = (set.fact.replicas, count(situation.observed.pods.len()));
     let message = format!("{present} of {wanted} pods exist");
     match present.cmp(&wanted) {
         Ordering::Less => Condition::new(scaling::TYPE, true, scaling::SCALING_UP, message),
@@ -294,7 +295,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         return Condition::new(up_to_date::TYPE, false, up_to_date::UPGRADE_BLOCKED, message.clone());
     }
     if situation.keeps_pod {
-        let message = data_volume::pending(situation.seen);
+        let message = data_volume::pending(situation.observed);
         return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
     }
     if let Some(check) = &situation.image_check
@@ -306,8 +307,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         };
         return Condition::new(up_to_date::TYPE, false, reason, message);
     }
-    let seen = situation.seen;
-    let [pods, etcd_pods] = [&seen.pods, &seen.etcd_pods].map(|pods| seen.placement.reachable(pods));
+    let observed = situation.observed;
+    let [pods, etcd_pods] =
+        [&observed.pods, &observed.etcd_pods].map(|pods| observed.placement.reachable(pods));
     if let Some(held) = &situation.held_upgrade {
         // The upgrade waits for all members, so it would hide why one of them never gets Ready.
         return match situation.etcd_rollout(&etcd_pods).as_ref().and_then(Rollout::stalled) {
@@ -320,14 +322,14 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
             None => Condition::new(up_to_date::TYPE, false, held.reason, &held.wait.message),
         };
     }
-    if mode::is_down(seen) {
+    if mode::is_down(observed) {
         return Condition::new(up_to_date::TYPE, true, up_to_date::HIBERNATED, "");
     }
     let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
     if let Some(message) =
-        rollouts.iter().flatten().rev().find_map(Rollout::stalled).or_else(|| rollback::problem(seen))
+        rollouts.iter().flatten().rev().find_map(Rollout::stalled).or_else(|| rollback::problem(observed))
     {
-        let message = message + &image_check::remedy(seen) + rollback::remedy(seen);
+        let message = message + &image_check::remedy(observed) + rollback::remedy(observed);
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(health::Halt::Regression(message)) = situation.halt() {
@@ -341,11 +343,11 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         let message = format!("pods restart when spec.rollout.window opens, at {opening}");
         return Condition::new(up_to_date::TYPE, false, up_to_date::OUTSIDE_WINDOW, message);
     }
-    if let Some(message) = conversion::pending(situation.seen, &situation.wanted, &situation.conversion) {
+    if let Some(message) = conversion::pending(situation.observed, &situation.wanted, &situation.conversion) {
         return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
     }
     let wanted = situation.wanted.spec.effective_replicas();
-    let (updated, all) = (situation.updated_replicas(), count(seen.pods.len()));
+    let (updated, all) = (situation.updated_replicas(), count(observed.pods.len()));
     let [_, etcd] = &rollouts;
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
     let held = match situation.permit(Disruption::Restart(situation.database(), Urgency::Repair)) {
@@ -363,14 +365,14 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     }
     // During a surge, the second pod is the only one for a moment.
     let surges = situation.replicas > wanted;
-    let has_surplus = seen.pods.iter().any(|pod| pod.ordinal() >= Some(wanted));
+    let has_surplus = observed.pods.iter().any(|pod| pod.ordinal() >= Some(wanted));
     if updated == wanted && all == wanted && !etcd_is_outdated && !surges && !has_surplus {
         let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
         let message = announcement.map_or_default(|text| text + held);
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
     let has_second_pod =
-        seen.pods.iter().any(|pod| pod.ordinal() == Some(1) && pod.fact.ready_since.is_some());
+        observed.pods.iter().any(|pod| pod.ordinal() == Some(1) && pod.fact.ready_since.is_some());
     let message = if surges && has_second_pod {
         format!("a second pod serves until the only replica has restarted{held}")
     } else if surges {
@@ -385,7 +387,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     } else {
         format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
     };
-    let why = pod_problem(&situation.seen.pods).map_or_default(|why| format!("; {why}"));
+    let why = pod_problem(&situation.observed.pods).map_or_default(|why| format!("; {why}"));
     Condition::new(
         up_to_date::TYPE,
         false,
@@ -395,22 +397,22 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
 }
 
 fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
-    let Situation { seen, wanted, .. } = situation;
+    let Situation { observed, wanted, .. } = situation;
     let failed = |reason, message: String| Condition::new(reconciled::TYPE, false, reason, message);
     if let Step::Refuse(reason, message) = step {
         return failed(*reason, message.clone());
     }
-    if let FollowedSpec::LastValid { errors, .. } = &seen.followed {
-        return invalid_spec(seen, errors);
+    if let FollowedSpec::LastValid { errors, .. } = &observed.followed {
+        return invalid_spec(observed, errors);
     }
-    if let Some(message) = seen.source.missing() {
+    if let Some(message) = observed.source.missing() {
         return failed(reconciled::DATA_SOURCE_MISSING, message.to_owned());
     }
-    if let Some(why) = hibernation::refusal(seen) {
+    if let Some(why) = hibernation::refusal(observed) {
         return failed(reconciled::INVALID_SPEC, format!("spec.hibernate: {why}; remove it"));
     }
-    let replicas = seen.spec.effective_replicas();
-    if replicas > 1 && database_in_pod::forbids_second_pod(seen) {
+    let replicas = observed.spec.effective_replicas();
+    if replicas > 1 && database_in_pod::forbids_second_pod(observed) {
         let message = format!(
             "spec.replicas: {replicas}: the data source is not an external database server, so each new pod \
              would serve an empty database; set it back to 1"
@@ -418,34 +420,35 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
         return failed(reconciled::INVALID_SPEC, message);
     }
     if let Some(message) =
-        seen.pod_refusal().or_else(|| Some(seen.refused_successors.first()?.message.clone()))
+        observed.pod_refusal().or_else(|| Some(observed.refused_successors.first()?.message.clone()))
     {
         return failed(reconciled::POD_REFUSED, message);
     }
-    if let Some(problem) = routing::why_not_move(seen) {
+    if let Some(problem) = routing::why_not_move(observed) {
         let message = format!("{problem}; meanwhile the cluster keeps its address");
         return failed(reconciled::WAITING_FOR_ROUTE, message);
     }
-    let changed_volumes = volumes::changed(seen, wanted);
+    let changed_volumes = volumes::changed(observed, wanted);
     if !changed_volumes.is_empty() {
         return failed(reconciled::INVALID_SPEC, ValidationError::join(&changed_volumes));
     }
-    if let Some(refused) = self_growth::refusal(seen, wanted) {
+    if let Some(refused) = self_growth::refusal(observed, wanted) {
         return failed(reconciled::EXPANSION_NOT_ALLOWED, refused.message.clone());
     }
-    let mut remarks = preview::remarks(seen, wanted);
-    remarks.extend(volumes::larger(seen, wanted));
+    let mut remarks = preview::remarks(observed, wanted);
+    remarks.extend(volumes::larger(observed, wanted));
     remarks.extend(validation::warnings(wanted).iter().map(ToString::to_string));
     remarks.extend(cautions(situation).map(str::to_owned));
-    let warnings = keys::warnings(seen, wanted).into_iter();
-    remarks.extend(warnings.filter(|(from, _)| *from <= seen.now).map(|(_, text)| text));
+    let warnings = keys::warnings(observed, wanted).into_iter();
+    remarks.extend(warnings.filter(|(from, _)| *from <= observed.now).map(|(_, text)| text));
     Condition::new(reconciled::TYPE, true, reconciled::RECONCILED, remarks.join("; "))
 }
 
 /// What is valid, but rarely what users want.
 fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
-    let seen = situation.seen;
-    let (spec, in_pod) = (&seen.spec, seen.storage().is_in_pod() && seen.storage().has_data_source());
+    let observed = situation.observed;
+    let (spec, in_pod) =
+        (&observed.spec, observed.storage().is_in_pod() && observed.storage().has_data_source());
     let all = [
         (
             in_pod && situation.wanted.loses_data_with_its_pod(),
@@ -453,12 +456,12 @@ fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
         ),
         (
             situation.wanted.loses_data_with_its_pod()
-                && seen.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set)),
+                && observed.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set)),
             "the certificates of k0s expire a year after its start; restart the container before then, but not the pod, which \
              has the data",
         ),
         (
-            seen.choice.claim == Some(ChosenClaim::Moved),
+            observed.choice.claim == Some(ChosenClaim::Moved),
             "spec.persistence.type: emptyDir is ignored, because the database is on a PVC; remove it",
         ),
         (
@@ -466,11 +469,11 @@ fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
             "spec.rollout.surge has no effect, because a second pod would have another database",
         ),
         (
-            seen.storage().runs_nats() && spec.effective_replicas() == 2,
+            observed.storage().runs_nats() && spec.effective_replicas() == 2,
             "NATS needs both of two replicas, so each restart stops the API",
         ),
         (
-            seen.hosting != Hosting::Here && spec.is_internal(),
+            observed.hosting != Hosting::Here && spec.is_internal(),
             "the API has no address outside the hosting cluster; set spec.service.type",
         ),
     ];

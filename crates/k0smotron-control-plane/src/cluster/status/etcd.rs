@@ -5,7 +5,7 @@ use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
 
 use super::patience;
-use crate::cluster::model::facts::{PodFact, Seen, pod_problem};
+use crate::cluster::model::facts::{Object, PodFact, pod_problem};
 use crate::cluster::model::observed::count;
 use crate::cluster::model::record::{Phase, Record};
 use crate::cluster::objects::script;
@@ -16,17 +16,17 @@ use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
 
 pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Condition {
-    let seen = situation.seen;
+    let observed = situation.observed;
     let type_ = etcd_healthy::TYPE;
-    if mode::is_down(seen) {
+    if mode::is_down(observed) {
         return Condition::new(type_, false, etcd_healthy::HIBERNATED, "");
     }
     let is_starting = |pod: &Pod| pod.ready || pod.deleting || membership.is_about_to_be_ready(&[&pod.name]);
     // After a restore into a new cluster or a move, both StatefulSets are created at once.
-    let is_first_start = seen.data_record().is_some()
-        && seen.status.version.is_none()
+    let is_first_start = observed.data_record().is_some()
+        && observed.status.version.is_none()
         && matches!(membership.next(), MemberStep::QuorumLost(_));
-    if (is_first_start || hibernation::waits_for_etcd(seen, membership))
+    if (is_first_start || hibernation::waits_for_etcd(observed, membership))
         && membership.pods.iter().all(is_starting)
     {
         let state = if situation.loss.is_some() { "wait for their missing data" } else { "are waking up" };
@@ -34,12 +34,12 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     }
     if let MemberStep::Unknown(message) = membership.next() {
         // On the PVCs of a former cluster, the members must start before one can be asked.
-        if seen.etcd.is_none() && !seen.has_run() {
+        if observed.etcd.is_none() && !observed.has_run() {
             return Condition::new(type_, false, etcd_healthy::SCALING, "no member has been started yet");
         }
-        let starts = seen.origin.served().is_none() && claims::bring_a_database(seen);
+        let starts = observed.origin.served().is_none() && claims::bring_a_database(observed);
         let is_awaited = membership.record.is_none() && (starts || membership.needs_member_list());
-        if is_awaited && patience::waits_for_etcd(seen) {
+        if is_awaited && patience::waits_for_etcd(observed) {
             let message = "waiting for etcd to list its members";
             return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::INSPECTING, message);
         }
@@ -52,12 +52,12 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     let down: Vec<_> =
         record.members.iter().map(|member| member.name.as_str()).filter(|name| !ready(name)).collect();
     let (all, healthy) = (record.members.len(), record.members.len() - down.len());
-    let has_served = seen.ready() > 0 || seen.status.version.is_some();
+    let has_served = observed.ready() > 0 || observed.status.version.is_some();
     if record.phase == Phase::Bootstrapping && !down.is_empty() && !has_served {
         let message = format!("{healthy} of {all} initial members are Ready");
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
-    let was_scaling = cluster_api::conditions::find(&seen.status.conditions, type_)
+    let was_scaling = cluster_api::conditions::find(&observed.status.conditions, type_)
         .is_some_and(|it| it.reason == etcd_healthy::SCALING || it.reason == etcd_healthy::INSPECTING);
     if !down.is_empty()
         && membership.is_about_to_be_ready(&down)
@@ -75,7 +75,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         && has_volumes
         && membership.claims.iter().all(|claim| !claim.deleting)
         && is_being_replaced(situation, name)
-        && patience::waits_for_etcd(seen)
+        && patience::waits_for_etcd(observed)
     {
         return Condition::new(type_, false, etcd_healthy::RESTARTING, format!("{name} is restarting"));
     }
@@ -84,7 +84,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
             "{healthy} of {all} members are Ready, {} are needed for a quorum{}; nothing is changed until \
              enough members are Ready again or a backup is restored{}",
             quorum(all),
-            in_brackets(pod_problem(&seen.etcd_pods)),
+            in_brackets(pod_problem(&observed.etcd_pods)),
             recover_command(situation, membership, record)
         );
         return Condition::new(type_, false, etcd_healthy::QUORUM_LOST, message);
@@ -113,7 +113,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
 
 /// How to restart from one of several members, if any still has its volume.
 fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &Record) -> String {
-    let (origin, members) = (&situation.seen.origin, &record.members);
+    let (origin, members) = (&situation.observed.origin, &record.members);
     if members.len() == 1 || !members.iter().any(|it| membership.has_durable_data(&it.name)) {
         return String::new();
     }
@@ -125,13 +125,13 @@ fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &
 }
 
 fn refusal(situation: &Situation<'_>) -> Option<String> {
-    let seen = situation.seen;
-    seen.refusal_in(seen.etcd.as_ref()?).and(seen.pod_refusal())
+    let observed = situation.observed;
+    observed.refusal_in(observed.etcd.as_ref()?).and(observed.pod_refusal())
 }
 
 /// Whether the pod of a member is ending, is about to be created, or starts without an error.
 fn is_being_replaced(situation: &Situation<'_>, name: &str) -> bool {
-    match situation.seen.etcd_pods.iter().find(|pod| pod.name == name) {
+    match situation.observed.etcd_pods.iter().find(|pod| pod.name == name) {
         None => refusal(situation).is_none(),
         Some(pod) => pod.deleting || (pod.fact.unready_since.is_none() && pod.fact.cause().is_none()),
     }
@@ -144,14 +144,14 @@ fn in_brackets(why: Option<String>) -> String {
 /// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.
 fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
     let origin = &situation.wanted.origin;
-    let (pods, refusal) = (&situation.seen.etcd_pods, refusal(situation));
+    let (pods, refusal) = (&situation.observed.etcd_pods, refusal(situation));
     let is_refused = refusal.is_some();
     let why = in_brackets(pod_problem(pods).or(refusal));
     let first = record.members.iter().find(|member| down.contains(&&*member.name));
     let first = first.cloned().unwrap_or_default();
-    let fails_with_new_template = |pod: &Seen<PodFact>| {
+    let fails_with_new_template = |pod: &Object<PodFact>| {
         let is_new =
-            situation.seen.etcd.as_ref().is_some_and(|set| set.fact.update_revision == pod.fact.revision);
+            situation.observed.etcd.as_ref().is_some_and(|set| set.fact.update_revision == pod.fact.revision);
         let former_works = pods
             .iter()
             .filter(|it| it.fact.ready_since.is_some())

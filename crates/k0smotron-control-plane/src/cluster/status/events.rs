@@ -9,7 +9,7 @@ use api::reasons::cluster::{
 use cluster_api::Reason;
 use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
 
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::objects::template::Template;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::situation::Situation;
@@ -110,12 +110,12 @@ pub fn created() -> Event {
 
 /// Events about what changes in this reconcile.
 pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Event> {
-    let seen = situation.seen;
+    let observed = situation.observed;
     let mut events = Vec::new();
-    if !seen.has_finalizer {
+    if !observed.has_finalizer {
         events.push(created());
     }
-    if let (Some(known), Some(endpoint)) = (&seen.status.external_address, situation.endpoint())
+    if let (Some(known), Some(endpoint)) = (&observed.status.external_address, situation.endpoint())
         && *known != endpoint.host
         && situation.template.as_ref().is_none_or(|template| template.is_new)
     {
@@ -125,21 +125,21 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
         );
         // Nobody has asked for a move from one node to another.
         let warning =
-            endpoint.node.is_some() && seen.status.endpoint.as_ref().is_some_and(|it| it.node.is_some());
+            endpoint.node.is_some() && observed.status.endpoint.as_ref().is_some_and(|it| it.node.is_some());
         events.push(Event { warning, ..Event::normal(event::ENDPOINT_CHANGED, message) });
     }
-    let rolls_out = |set: &Option<Seen<SetFact>>, template: &Option<Template>| {
+    let rolls_out = |set: &Option<Object<SetFact>>, template: &Option<Template>| {
         set.is_some() && template.as_ref().is_some_and(|template| template.is_new)
     };
-    if rolls_out(&seen.control_plane, &situation.template) {
+    if rolls_out(&observed.control_plane, &situation.template) {
         events.push(Event::normal(event::ROLLOUT_STARTED, "control plane pods restart one at a time"));
     }
-    if rolls_out(&seen.etcd, &situation.etcd_template) {
+    if rolls_out(&observed.etcd, &situation.etcd_template) {
         let message = "etcd pods restart one at a time, the leader last";
         events.push(Event::normal(event::ROLLOUT_STARTED, message));
     }
     let due = situation.certificates.due.iter().map(|certificate| certificate.secret(&situation.wanted));
-    for name in due.filter(|name| seen.secret(name).is_some()) {
+    for name in due.filter(|name| observed.secret(name).is_some()) {
         let message = format!("the certificate in Secret {name} is renewed");
         events.push(Event::normal(event::CERTIFICATE_RENEWED, message));
     }
@@ -157,7 +157,7 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
     let up_to_date = conditions
         .iter()
         .any(|condition| condition.reason == control_plane_up_to_date::ALL_REPLICAS_UP_TO_DATE);
-    if up_to_date && seen.status.version.is_some() && !seen.sets().all(go_template::is_in) {
+    if up_to_date && observed.status.version.is_some() && !observed.sets().all(go_template::is_in) {
         let publish = PublishWhen::ConditionChanged(control_plane_up_to_date::TYPE);
         let finished = Event::normal(event::ROLLOUT_FINISHED, "all replicas are up to date");
         events.push(Event { publish, ..finished });

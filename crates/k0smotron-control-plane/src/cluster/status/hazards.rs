@@ -8,12 +8,12 @@ use crate::cluster::rules::storage::{deleted, space};
 use crate::cluster::situation::Situation;
 
 pub(super) fn of(situation: &Situation<'_>) -> impl Iterator<Item = Condition> {
-    let seen = situation.seen;
-    let doomed = deleted::of(seen).map(|it| (resilient::VOLUMES_DELETED, it.message()));
-    let blocked = || only_copy::blocked_drain(seen).map(|it| (resilient::DRAIN_BLOCKED, it));
-    let risk = doomed.or_else(blocked).or_else(|| risks::of(seen, situation.endpoint()));
+    let observed = situation.observed;
+    let doomed = deleted::of(observed).map(|it| (resilient::VOLUMES_DELETED, it.message()));
+    let blocked = || only_copy::blocked_drain(observed).map(|it| (resilient::DRAIN_BLOCKED, it));
+    let risk = doomed.or_else(blocked).or_else(|| risks::of(observed, situation.endpoint()));
     // Its reason is the only record that workers wait, so the other risks follow in the message.
-    let risk = match (risks::address_needed(seen, situation.published()), risk) {
+    let risk = match (risks::address_needed(observed, situation.published()), risk) {
         (Some(message), Some((reason, other))) if reason != resilient::NODE_ADDRESS => {
             Some((resilient::ADDRESS_NEEDED, format!("{message}; {other}")))
         }
@@ -21,8 +21,8 @@ pub(super) fn of(situation: &Situation<'_>) -> impl Iterator<Item = Condition> {
         (None, risk) => risk,
     };
     let all = [
-        (nodes_available::TYPE, dead::problem(seen)),
-        (storage_available::TYPE, space::problem(seen)),
+        (nodes_available::TYPE, dead::problem(observed)),
+        (storage_available::TYPE, space::problem(observed)),
         (resilient::TYPE, risk),
     ];
     all.into_iter().filter_map(|(type_, found)| {

@@ -12,19 +12,21 @@ const PLACE: Place = Place { field: "spec.k0sConfig", log: "the pod's log" };
 
 /// Adds their conditions, and returns the next record.
 pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<HealthStatus> {
-    let Situation { seen, wanted, .. } = situation;
-    if seen.health.is_none() && seen.status.health.is_none() {
+    let Situation { observed, wanted, .. } = situation;
+    if observed.health.is_none() && observed.status.health.is_none() {
         return None;
     }
-    let (config, findings) = (with_record(seen, wanted), seen.health.as_ref());
-    let applied =
-        seen.known_config().map(|known| known.digest).filter(|digest| *digest == in_force(seen, wanted).1);
-    let record = config.next_record(applied.as_deref(), findings, seen.now);
+    let (config, findings) = (with_record(observed, wanted), observed.health.as_ref());
+    let applied = observed
+        .known_config()
+        .map(|known| known.digest)
+        .filter(|digest| *digest == in_force(observed, wanted).1);
+    let record = config.next_record(applied.as_deref(), findings, observed.now);
     let config = &Config { record: record.as_ref(), ..config };
-    let report = Report { findings, config, former: &seen.status.conditions, place: PLACE };
+    let report = Report { findings, config, former: &observed.status.conditions, place: PLACE };
     if let Some(without_effect) = report.config(config_applied::TYPE)
         && let Some(condition) = conditions.iter_mut().find(|it| it.type_ == config_applied::TYPE)
-        && (condition.status == ConditionStatus::True || applied.is_none() && seen.push_failed.is_none())
+        && (condition.status == ConditionStatus::True || applied.is_none() && observed.push_failed.is_none())
     {
         *condition = without_effect;
     }

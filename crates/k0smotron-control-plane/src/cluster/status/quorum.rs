@@ -14,7 +14,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut [Condition]) {
     for condition in conditions {
         if condition.type_ == etcd_healthy::TYPE {
             *condition = Condition::new(etcd_healthy::TYPE, false, etcd_healthy::RECOVERING, &message);
-        } else if condition.reason == functional::HIBERNATED && situation.seen.stops_for_quorum() {
+        } else if condition.reason == functional::HIBERNATED && situation.observed.stops_for_quorum() {
             functional::RESTORING.name.clone_into(&mut condition.reason);
             if [available::TYPE, functional::TYPE].contains(&condition.type_) {
                 condition.message.clone_from(&message);
@@ -23,8 +23,8 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut [Condition]) {
     }
 }
 
-fn progress(Situation { seen, recovery: next, membership, .. }: &Situation<'_>) -> Option<String> {
-    let recovery = seen.quorum_recovery()?;
+fn progress(Situation { observed, recovery: next, membership, .. }: &Situation<'_>) -> Option<String> {
+    let recovery = observed.quorum_recovery()?;
     let survivor = &recovery.survivor;
     let state = match recovery.stage {
         Stage::Checking | Stage::Rewriting => next
@@ -32,15 +32,15 @@ fn progress(Situation { seen, recovery: next, membership, .. }: &Situation<'_>) 
             .clone()
             .map_or_else(|| "its database is being prepared".to_owned(), |(_, text)| text),
         // Another operation has stopped the cluster since, or the survivor is lost too.
-        Stage::Starting if mode::is_down(seen) || !membership.as_ref()?.has_durable_data(survivor) => {
+        Stage::Starting if mode::is_down(observed) || !membership.as_ref()?.has_durable_data(survivor) => {
             return None;
         }
-        Stage::Starting if seen.ready() > 0 => {
+        Stage::Starting if observed.ready() > 0 => {
             "the API is available again, and the other members' volumes are being deleted".to_owned()
         }
         Stage::Starting => {
-            let own = seen.etcd_pods.iter().find(|pod| pod.name == *survivor).map(std::slice::from_ref);
-            let problem = own.and_then(pod_problem).or_else(|| pod_problem(&seen.pods));
+            let own = observed.etcd_pods.iter().find(|pod| pod.name == *survivor).map(std::slice::from_ref);
+            let problem = own.and_then(pod_problem).or_else(|| pod_problem(&observed.pods));
             let problem = problem.map_or_default(|it| format!(" ({it})"));
             format!("waiting for the API{problem}; the other members' volumes are kept until it is available")
         }

@@ -17,18 +17,19 @@ use crate::cluster::situation::Situation;
 
 /// Adds to the other conditions, and returns `status.restore`.
 pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<RestoreStatus> {
-    let Situation { seen, wanted, certificates, .. } = situation;
+    let Situation { observed, wanted, certificates, .. } = situation;
     let mut offered = RestoreStatus::default();
     let restoring = restoring(situation, &mut offered);
     let status = restoring.as_ref().map(|_| RestoreStatus {
-        observed_generation: seen.generation,
+        observed_generation: observed.generation,
         awaited_deletions: situation.recovery.in_the_way.clone(),
         // The last valid spec may name another Snapshot than the user means.
-        ..if seen.followed.is_current() { offered } else { RestoreStatus::default() }
+        ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
     });
-    let cause = restoring.as_ref().filter(|_| request::keeps_down(seen) && !hibernation::is_wanted(seen));
+    let cause =
+        restoring.as_ref().filter(|_| request::keeps_down(observed) && !hibernation::is_wanted(observed));
     for condition in conditions.iter_mut() {
-        if is_being_separated(seen) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
+        if is_being_separated(observed) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
             *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
         }
         let is_lost =
@@ -40,11 +41,11 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
             }
         } else if cause.is_some() && condition.reason == certificates_available::CREATING {
             "the CAs come with the restore".clone_into(&mut condition.message);
-        } else if let Some(newest) = seen.recovery.newest.as_ref().filter(|_| is_lost) {
-            let how = match request::database(seen) {
+        } else if let Some(newest) = observed.recovery.newest.as_ref().filter(|_| is_lost) {
+            let how = match request::database(observed) {
                 Ok(_) => format!(
                     "kubectl k0smotron restore {} -n {} --from {newest}",
-                    seen.origin.name, seen.origin.namespace
+                    observed.origin.name, observed.origin.namespace
                 ),
                 Err(_) => "restore it into a new cluster with a PVC".to_owned(),
             };
@@ -56,35 +57,36 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
                 format!("{snapshot}; {cause}")
             };
         } else if condition.type_ == certificates_available::TYPE
-            && let Some(offer) = new_cas::offer(seen, wanted, certificates)
+            && let Some(offer) = new_cas::offer(observed, wanted, certificates)
         {
             let separator = if condition.message.is_empty() { "" } else { "; " };
             condition.message = format!("{}{separator}{offer}", condition.message);
         }
     }
-    conditions
-        .extend([restoring, movable(situation), seen.recovery.backup_ready.clone()].into_iter().flatten());
+    conditions.extend(
+        [restoring, movable(situation), observed.recovery.backup_ready.clone()].into_iter().flatten(),
+    );
     status
 }
 
 const SEPARATING: &str = "removing the original's Nodes, tokens and personal access from the copy";
 
-fn is_being_separated(seen: &Observed) -> bool {
-    seen.ready() > 0 && seen.data_record().is_some_and(|it| it.copied_at.is_some())
+fn is_being_separated(observed: &Observed) -> bool {
+    observed.ready() > 0 && observed.data_record().is_some_and(|it| it.copied_at.is_some())
 }
 
 /// `offered` gets the confirmations that the message offers.
 fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<Condition> {
-    let Situation { seen, recovery, .. } = situation;
-    let (phase, asked) = (seen.data_phase(), seen.spec.snapshot_to_restore());
-    let restored = seen.data_record().and_then(|record| record.restored.as_deref());
+    let Situation { observed, recovery, .. } = situation;
+    let (phase, asked) = (observed.data_phase(), observed.spec.snapshot_to_restore());
+    let restored = observed.data_record().and_then(|record| record.restored.as_deref());
     let moved_with =
-        seen.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&seen.origin));
+        observed.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&observed.origin));
     // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
-    let passed_over = seen.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
+    let passed_over = observed.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
     let newer = passed_over.map_or_default(|it| format!("{it}; "));
-    let keys = if seen.spec.own_encryption_flag()
-        && seen.data_record().is_none_or(|it| it.restored.as_deref() != asked)
+    let keys = if observed.spec.own_encryption_flag()
+        && observed.data_record().is_none_or(|it| it.restored.as_deref() != asked)
     {
         "your encryption-provider-config must have the keys from the time of the Snapshot, or no API server starts; "
     } else {
@@ -95,30 +97,31 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
     };
     let mut how = |snapshot| {
         let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
-        let plain = request::confirmation(seen, snapshot);
-        if !(request::is_for_new_cluster(seen) && seen.recovery.has_twin) || request::is_copy(seen, snapshot)
+        let plain = request::confirmation(observed, snapshot);
+        if !(request::is_for_new_cluster(observed) && observed.recovery.has_twin)
+            || request::is_copy(observed, snapshot)
         {
             return set(offered.confirmation.insert(plain));
         }
         format!(
             "{} for a copy with new CAs and without the original's Nodes and tokens. To replace the original instead, \
              with its CAs, workers and kubeconfigs, give the annotation the value {}",
-            set(offered.confirmation.insert(request::confirmation_of_copy(seen, snapshot))),
+            set(offered.confirmation.insert(request::confirmation_of_copy(observed, snapshot))),
             offered.confirmation_to_keep_identity.insert(plain)
         )
     };
-    if let (Some(snapshot), Err(why)) = (asked, request::database(seen)) {
+    if let (Some(snapshot), Err(why)) = (asked, request::database(observed)) {
         return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
     }
-    let target = request::target(seen);
+    let target = request::target(observed);
     let progress = match (target, phase) {
         (Some(_), _) | (_, DataPhase::Replacing) => recovery
             .progress
             .clone()
             .or_else(|| Some((reasons::CHECKING, format!("Snapshot {} is about to be restored", target?)))),
-        (None, _) if is_being_separated(seen) => Some((reasons::STARTING, SEPARATING.to_owned())),
-        (None, DataPhase::Starting) if !hibernation::is_wanted(seen) => {
-            let problem = pod_problem(&seen.etcd_pods).or_else(|| pod_problem(&seen.pods));
+        (None, _) if is_being_separated(observed) => Some((reasons::STARTING, SEPARATING.to_owned())),
+        (None, DataPhase::Starting) if !hibernation::is_wanted(observed) => {
+            let problem = pod_problem(&observed.etcd_pods).or_else(|| pod_problem(&observed.pods));
             Some((
                 reasons::STARTING,
                 problem.unwrap_or_else(|| "the pods start with the restored data".to_owned()),
@@ -136,8 +139,8 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
         return condition(!waits, reason, message);
     }
     let snapshot = asked?;
-    let (reason, message) = if hibernation::is_wanted(seen)
-        && (asked != restored || request::confirmed(seen).is_some())
+    let (reason, message) = if hibernation::is_wanted(observed)
+        && (asked != restored || request::confirmed(observed).is_some())
     {
         let message = format!(
             "Snapshot {snapshot} cannot be restored during a hibernation; set spec.hibernate to false"
@@ -158,7 +161,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
             format!("Snapshot {snapshot} was restored; {warning}to restore it again, {}", how(snapshot)),
         )
     } else {
-        let risk = if request::is_for_new_cluster(seen) {
+        let risk = if request::is_for_new_cluster(observed) {
             "belongs to a cluster that still exists, and controllers in the restored cluster would act on the \
              same cloud resources"
         } else {
@@ -170,20 +173,20 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
 }
 
 fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
-    if request::is_copy(situation.seen, snapshot) {
+    if request::is_copy(situation.observed, snapshot) {
         return Some("this copy has its own CAs, and none of the original's workers; ".to_owned());
     }
     let (then, now) =
-        (situation.seen.stored(snapshot)?.endpoint.as_ref()?, situation.endpoint()?.host_and_port());
+        (situation.observed.stored(snapshot)?.endpoint.as_ref()?, situation.endpoint()?.host_and_port());
     (*then != now).then(|| format!("its workers and kubeconfigs use {then}, but the API is at {now}; "))
 }
 
-fn movable(Situation { seen, recovery, .. }: &Situation<'_>) -> Option<Condition> {
-    seen.recovery.unmovable.as_ref()?;
-    let Some((reason, message)) = moving::blocker(seen, seen.data_record()?) else {
+fn movable(Situation { observed, recovery, .. }: &Situation<'_>) -> Option<Condition> {
+    observed.recovery.unmovable.as_ref()?;
+    let Some((reason, message)) = moving::blocker(observed, observed.data_record()?) else {
         let message = format!(
             "Snapshot {} has all data; clusterctl move --to-directory makes a copy, so never wake both",
-            seen.saved_as()?
+            observed.saved_as()?
         );
         return Some(Condition::new(ready_to_move::TYPE, true, ready_to_move::READY_TO_MOVE, message));
     };

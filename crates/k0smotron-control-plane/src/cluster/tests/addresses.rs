@@ -4,7 +4,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::world::{exposed, with_keys, with_spec};
-use crate::cluster::model::facts::{self, Seen};
+use crate::cluster::model::facts::{self, Object};
 use crate::cluster::plan::plan;
 
 fn object(body: Value) -> DynamicObject {
@@ -14,14 +14,15 @@ fn object(body: Value) -> DynamicObject {
 /// The published address of a Service with these cluster IPs, beside a node with these addresses.
 fn published(type_: &str, ips: &[&str], balancer: &Value, node: &Value) -> Option<String> {
     let spec = format!("version: v1.36.3+k0s.2\nstorage: {{type: kine}}\nservice: {{type: {type_}}}");
-    let mut seen = exposed(with_keys(with_spec(&spec)));
+    let mut observed = exposed(with_keys(with_spec(&spec)));
     let service = json!({"metadata": {"name": "a"}, "spec": {"clusterIPs": ips},
         "status": {"loadBalancer": {"ingress": balancer}}});
-    seen.services[0].fact = facts::service(object(service)).unwrap();
+    observed.services[0].fact = facts::service(object(service)).unwrap();
     let node = json!({"metadata": {"name": "a"}, "status": {"addresses": node,
         "conditions": [{"type": "Ready", "status": "True"}]}});
-    seen.nodes = vec![Seen { name: "a".into(), fact: facts::node(object(node)).unwrap(), ..Seen::default() }];
-    plan(&seen).status.unwrap().external_address
+    observed.nodes =
+        vec![Object { name: "a".into(), fact: facts::node(object(node)).unwrap(), ..Object::default() }];
+    plan(&observed).status.unwrap().external_address
 }
 
 #[test]
@@ -57,11 +58,11 @@ fn a_balancer_is_published_in_the_preferred_ip_family_of_its_service() {
 #[test]
 fn an_address_of_a_balancer_stays_while_it_is_listed() {
     let spec = "version: v1.36.3+k0s.2\nstorage: {type: kine}\nservice: {type: LoadBalancer}";
-    let mut seen = exposed(with_keys(with_spec(spec)));
+    let mut observed = exposed(with_keys(with_spec(spec)));
     let mut at = |balancers: &[&str]| {
-        seen.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
-        seen.status = plan(&seen).status.unwrap();
-        seen.status.external_address.clone().unwrap()
+        observed.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
+        observed.status = plan(&observed).status.unwrap();
+        observed.status.external_address.clone().unwrap()
     };
     assert_eq!(at(&["192.0.2.7", "192.0.2.8"]), "192.0.2.7");
     assert_eq!(at(&["192.0.2.8"]), "192.0.2.8", "its node is away");

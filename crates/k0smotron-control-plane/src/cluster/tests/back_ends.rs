@@ -29,8 +29,8 @@ fn each_back_end_answers_each_question_on_each_volume() {
     ] {
         for (at, volume) in ["emptyDir", "hostPath", "pvc"].into_iter().enumerate() {
             let spec = format!("hibernate: true\nstorage: {back_end}\npersistence: {{type: {volume}}}");
-            let seen = Observed { source: source.clone(), ..with_spec(&spec) };
-            let storage = seen.storage();
+            let observed = Observed { source: source.clone(), ..with_spec(&spec) };
+            let storage = observed.storage();
             let answers = [
                 ("scales", storage.allows_second_pod()),
                 ("stays", storage.blocks_move()),
@@ -43,7 +43,7 @@ fn each_back_end_answers_each_question_on_each_volume() {
             ];
             let yes: Vec<_> = answers.iter().filter(|it| it.1).map(|it| it.0).collect();
             assert_eq!(
-                (storage.location(), mode::is_down(&seen), &*yes.join(" ")),
+                (storage.location(), mode::is_down(&observed), &*yes.join(" ")),
                 (locations[at], hibernates[at], expected),
                 "{spec}\n{source:?}"
             );

@@ -23,60 +23,61 @@ fn h122_a_deletion_waits_only_while_a_snapshot_is_possible_and_would_save_someth
     let applies_record = |it: &Effect<_>| matches!(it, Effect::Apply(map) if map.metadata.name.as_deref() == Some("kmc-one-data"));
     assert!(plan(&just_set).independent.iter().any(applies_record));
     let changes: [fn(&mut Observed); _] = [
-        |seen| seen.recovery.before.namespace_ends = true,
-        |seen| seen.recovery.before.is_disposable = true,
-        |seen| seen.recovery.before.is_refused = true,
-        |seen| seen.etcd.as_mut().unwrap().deleting = true,
-        |seen| seen.etcd.as_mut().unwrap().fact.replicas = 0,
-        |seen| seen.spec.storage = serde_json::from_str(r#"{"type": "nats"}"#).unwrap(),
-        |seen| seen.other_finalizers.push("orphan".into()),
-        |seen| seen.etcd = None,
-        |seen| seen.has_finalizer = false,
-        |seen| seen.spec.backup.as_mut().unwrap().before = Some(Vec::new()),
-        |seen| {
-            (seen.pods, seen.secrets, seen.status.version) = (Vec::new(), Vec::new(), None);
-            seen.origin.annotations.clear();
+        |observed| observed.recovery.before.namespace_ends = true,
+        |observed| observed.recovery.before.is_disposable = true,
+        |observed| observed.recovery.before.is_refused = true,
+        |observed| observed.etcd.as_mut().unwrap().deleting = true,
+        |observed| observed.etcd.as_mut().unwrap().fact.replicas = 0,
+        |observed| observed.spec.storage = serde_json::from_str(r#"{"type": "nats"}"#).unwrap(),
+        |observed| observed.other_finalizers.push("orphan".into()),
+        |observed| observed.etcd = None,
+        |observed| observed.has_finalizer = false,
+        |observed| observed.spec.backup.as_mut().unwrap().before = Some(Vec::new()),
+        |observed| {
+            (observed.pods, observed.secrets, observed.status.version) = (Vec::new(), Vec::new(), None);
+            observed.origin.annotations.clear();
         },
     ];
     for (number, change) in changes.iter().enumerate() {
-        let mut seen = deleted();
-        change(&mut seen);
-        assert_eq!(plan(&seen).step, "Delete", "case {number}");
+        let mut observed = deleted();
+        change(&mut observed);
+        assert_eq!(plan(&observed).step, "Delete", "case {number}");
     }
 }
 
 #[test]
 fn h122_a_deletion_that_has_missed_its_snapshot_says_so() {
-    let warns = |seen: &Observed| plan(seen).events.iter().any(|it| it.reason == "DeletedWithoutSnapshot");
-    let mut seen = Observed { control_plane: None, etcd: None, ..deleted() };
-    assert!(warns(&seen));
-    seen.origin.annotations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
-    assert!(!warns(&seen));
+    let warns =
+        |observed: &Observed| plan(observed).events.iter().any(|it| it.reason == "DeletedWithoutSnapshot");
+    let mut observed = Observed { control_plane: None, etcd: None, ..deleted() };
+    assert!(warns(&observed));
+    observed.origin.annotations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
+    assert!(!warns(&observed));
 }
 
 #[test]
 fn h160_by_default_a_deletion_does_not_wait_for_sqlite_on_a_deleted_pvc() {
     let spec = "storage: {type: kine}\nbackup: {encryptionSecretName: key, s3: {bucket: b, secretName: s3}}";
-    let mut seen = Observed { deleting: true, ..serving(spec) };
+    let mut observed = Observed { deleting: true, ..serving(spec) };
     let bound = ClaimFact { phase: "Bound".into(), volume: "a".into(), ..ClaimFact::default() };
-    seen.claims = vec![named(&seen, "kmc-one-kmc-one-0", bound)];
-    assert_eq!(plan(&seen).step, "TakingSnapshot");
-    seen.claims[0].deleting = true;
-    assert_eq!(plan(&seen).step, "Delete");
+    observed.claims = vec![named(&observed, "kmc-one-kmc-one-0", bound)];
+    assert_eq!(plan(&observed).step, "TakingSnapshot");
+    observed.claims[0].deleting = true;
+    assert_eq!(plan(&observed).step, "Delete");
 }
 
 #[test]
 fn h161_a_deletion_in_the_foreground_waits_too() {
-    let seen = Observed { other_finalizers: vec!["foregroundDeletion".into()], ..deleted() };
-    assert_eq!(plan(&seen).step, "TakingSnapshot");
+    let observed = Observed { other_finalizers: vec!["foregroundDeletion".into()], ..deleted() };
+    assert_eq!(plan(&observed).step, "TakingSnapshot");
 }
 
 #[test]
 fn h122_a_deletion_that_asks_for_its_snapshot_waits_even_for_an_etcd_without_pods() {
-    let mut seen = deleted();
-    seen.etcd.as_mut().unwrap().fact.replicas = 0;
-    seen.spec.backup.as_mut().unwrap().before = Some(vec![api::backup::Before::Deletion]);
-    assert_eq!(plan(&seen).step, "TakingSnapshot");
+    let mut observed = deleted();
+    observed.etcd.as_mut().unwrap().fact.replicas = 0;
+    observed.spec.backup.as_mut().unwrap().before = Some(vec![api::backup::Before::Deletion]);
+    assert_eq!(plan(&observed).step, "TakingSnapshot");
 }
 
 #[test]
@@ -88,11 +89,11 @@ fn h154_sqlite_without_its_stateful_set_starts_with_its_version_and_is_upgraded_
         )
     };
     for (before, expected) in [("", "v1.35.7+k0s.0"), (", before: []", "v1.36.3+k0s.0")] {
-        let mut seen =
+        let mut observed =
             Observed { control_plane: None, pods: Vec::new(), ..serving(&spec("v1.35.7+k0s.0", before)) };
-        seen.status.version = Some("v1.35.7+k0s.0".into());
-        seen.spec = with_spec(&spec("v1.36.3+k0s.0", before)).spec;
-        start_without_upgrade(&mut seen);
-        assert_eq!(seen.spec.wanted_version(), Some(expected));
+        observed.status.version = Some("v1.35.7+k0s.0".into());
+        observed.spec = with_spec(&spec("v1.36.3+k0s.0", before)).spec;
+        start_without_upgrade(&mut observed);
+        assert_eq!(observed.spec.wanted_version(), Some(expected));
     }
 }

@@ -11,19 +11,19 @@ use crate::cluster::plan::plan;
 /// H-14.
 #[test]
 fn the_kubeconfig_is_written_when_the_first_replica_is_ready() {
-    let seen = exposed(with_keys(with_spec(SQLITE)));
-    let first = plan(&seen);
+    let observed = exposed(with_keys(with_spec(SQLITE)));
+    let first = plan(&observed);
     assert!(!effects(&first).contains(&"WriteKubeconfig".to_owned()));
-    let ready = plan(&running(after(seen, &first)));
+    let ready = plan(&running(after(observed, &first)));
     assert!(effects(&ready).contains(&"WriteKubeconfig".to_owned()), "{:?}", effects(&ready));
 }
 
 /// H-9.
 #[test]
 fn a_lost_ca_of_a_running_cluster_is_never_generated_again() {
-    let mut seen = settled(SQLITE);
-    seen.secrets.retain(|secret| secret.name != "one-ca");
-    let plan = plan(&seen);
+    let mut observed = settled(SQLITE);
+    observed.secrets.retain(|secret| secret.name != "one-ca");
+    let plan = plan(&observed);
     assert_eq!(condition(&plan, "CertificatesAvailable").reason, "CALost");
     assert!(!effects(&plan).iter().any(|effect| effect.contains("MakeKeys")), "{:?}", effects(&plan));
     assert_eq!(condition(&plan, "Available").status, ConditionStatus::True);
@@ -32,16 +32,16 @@ fn a_lost_ca_of_a_running_cluster_is_never_generated_again() {
 /// H-9. With a SQL database there are no PVCs that would tell it.
 #[test]
 fn cas_are_not_generated_again_if_all_secrets_are_gone_while_no_pod_is_ready() {
-    let mut seen = serving(SQLITE);
-    seen.secrets.clear();
-    seen.claims.clear();
-    seen.pods[0].fact.ready_since = None;
-    let mut without_statefulset = seen.clone();
+    let mut observed = serving(SQLITE);
+    observed.secrets.clear();
+    observed.claims.clear();
+    observed.pods[0].fact.ready_since = None;
+    let mut without_statefulset = observed.clone();
     without_statefulset.control_plane = None;
     without_statefulset.pods.clear();
     without_statefulset.status.version = Some("v1.36.3+k0s.2".to_owned());
-    for seen in [seen, without_statefulset] {
-        let plan = plan(&seen);
+    for observed in [observed, without_statefulset] {
+        let plan = plan(&observed);
         assert!(!effects(&plan).iter().any(|effect| effect.starts_with("MakeKeys")), "{:?}", effects(&plan));
         assert_eq!(condition(&plan, "CertificatesAvailable").reason, "CALost");
     }
@@ -50,16 +50,16 @@ fn cas_are_not_generated_again_if_all_secrets_are_gone_while_no_pod_is_ready() {
 /// H-9.
 #[test]
 fn an_altered_ca_is_refused_and_rolls_nothing_out() {
-    let mut seen = settled(SQLITE);
-    for secret in &mut seen.secrets {
+    let mut observed = settled(SQLITE);
+    for secret in &mut observed.secrets {
         if secret.name == "one-ca" {
             secret.fact.certificate = Some("another".into());
         }
     }
-    seen.spec.service_account = Some("other".into());
-    let plan = plan(&seen);
+    observed.spec.service_account = Some("other".into());
+    let plan = plan(&observed);
     assert_eq!(condition(&plan, "CertificatesAvailable").reason, "InvalidCertificateRef");
-    let live = seen.control_plane.as_ref().unwrap().fact.template();
+    let live = observed.control_plane.as_ref().unwrap().fact.template();
     let applied = plan.all_effects().find_map(|effect| match effect {
         Effect::Apply(object) if kind(object) == "StatefulSet" => {
             Some(object.data["spec"]["template"].clone())
@@ -80,25 +80,25 @@ fn a_secret_that_the_user_names_is_waited_for() {
 /// H-11.
 #[test]
 fn a_certificate_is_renewed_when_a_third_of_its_lifetime_is_left() {
-    let mut seen = settled(ETCD);
+    let mut observed = settled(ETCD);
     let third = SignedDuration::from_hours(365 * 16);
-    seen.now = seen.now.checked_add(third - SignedDuration::from_hours(1)).unwrap();
-    assert!(!effects(&plan(&seen)).iter().any(|effect| effect.contains("MakeKeys")));
-    seen.now = seen.now.checked_add(SignedDuration::from_hours(2)).unwrap();
+    observed.now = observed.now.checked_add(third - SignedDuration::from_hours(1)).unwrap();
+    assert!(!effects(&plan(&observed)).iter().any(|effect| effect.contains("MakeKeys")));
+    observed.now = observed.now.checked_add(SignedDuration::from_hours(2)).unwrap();
     assert!(
-        effects(&plan(&seen)).iter().any(|effect| effect.contains("certificates: [ApiserverEtcdClient")),
+        effects(&plan(&observed)).iter().any(|effect| effect.contains("certificates: [ApiserverEtcdClient")),
         "{:?}",
-        effects(&plan(&seen))
+        effects(&plan(&observed))
     );
 }
 
 #[test]
 fn no_certificate_is_issued_by_a_ca_that_the_running_pods_do_not_trust() {
     for ca in ["one-etcd", "one-ca"] {
-        let mut seen = settled(ETCD);
-        let other = seen.secrets.iter_mut().find(|secret| secret.name == ca).unwrap();
+        let mut observed = settled(ETCD);
+        let other = observed.secrets.iter_mut().find(|secret| secret.name == ca).unwrap();
         other.fact.certificate = Some("another".into());
-        let next = plan(&seen);
+        let next = plan(&observed);
         assert_eq!(condition(&next, "CertificatesAvailable").reason, "InvalidCertificateRef");
         let issued =
             |effect: &String| effect.starts_with("MakeKeys") || effect.starts_with("WriteKubeconfig");
@@ -109,39 +109,41 @@ fn no_certificate_is_issued_by_a_ca_that_the_running_pods_do_not_trust() {
 /// The clusters `one` and `one-apiserver` both need a Secret `one-apiserver-etcd-client`.
 #[test]
 fn a_certificate_of_another_cluster_is_not_replaced() {
-    let mut seen = settled(ETCD);
-    let mut others = seen.secrets.iter_mut().filter(|secret| secret.name == "one-etcd-client");
+    let mut observed = settled(ETCD);
+    let mut others = observed.secrets.iter_mut().filter(|secret| secret.name == "one-etcd-client");
     let secret = others.next().unwrap();
     (secret.controller, secret.controller_name) = (Some("other".into()), Some("Cluster other".into()));
     secret.cluster = Some("other".into());
     secret.annotations.clear();
-    let next = plan(&seen);
+    let next = plan(&observed);
     assert!(!effects(&next).iter().any(|effect| effect.starts_with("MakeKeys")));
     let certificates = condition(&next, "CertificatesAvailable");
     assert_eq!(certificates.message, "Secret one-etcd-client belongs to Cluster other; rename this cluster");
     // Clusters may share those that the spec names.
     let shared = "version: v1.36.3+k0s.2\nreplicas: 3\ncertificateRefs: [{type: etcd-peer, name: shared}]";
-    let mut seen = settled(shared);
-    let mut peer = seen.secrets.iter().find(|secret| secret.name == "one-etcd-server").unwrap().clone();
+    let mut observed = settled(shared);
+    let mut peer = observed.secrets.iter().find(|secret| secret.name == "one-etcd-server").unwrap().clone();
     (peer.name, peer.controller) = ("shared".into(), Some("other".into()));
-    seen.secrets.push(peer);
-    assert_eq!(condition(&plan(&seen), "CertificatesAvailable").status, ConditionStatus::True);
+    observed.secrets.push(peer);
+    assert_eq!(condition(&plan(&observed), "CertificatesAvailable").status, ConditionStatus::True);
 }
 
 /// Users may keep the key of a CA elsewhere. etcd stops if its certificates expire.
 #[test]
 fn certificates_of_etcd_are_renewed_although_another_ca_has_no_key() {
-    let mut seen = settled(ETCD);
-    seen.now = seen.now.checked_add(SignedDuration::from_hours(300 * 24)).unwrap();
-    let renewed = |seen: &Observed| effects(&plan(seen)).iter().any(|effect| effect.starts_with("MakeKeys"));
-    let without_key = |seen: &Observed, name: &str| {
-        let mut seen = seen.clone();
-        seen.secrets
+    let mut observed = settled(ETCD);
+    observed.now = observed.now.checked_add(SignedDuration::from_hours(300 * 24)).unwrap();
+    let renewed =
+        |observed: &Observed| effects(&plan(observed)).iter().any(|effect| effect.starts_with("MakeKeys"));
+    let without_key = |observed: &Observed, name: &str| {
+        let mut observed = observed.clone();
+        observed
+            .secrets
             .iter_mut()
             .filter(|secret| secret.name == name)
             .for_each(|secret| secret.fact.digests = reconcile::Pairs::default());
-        seen
+        observed
     };
-    assert!(renewed(&seen) && renewed(&without_key(&seen, "one-ca")));
-    assert!(!renewed(&without_key(&seen, "one-etcd")));
+    assert!(renewed(&observed) && renewed(&without_key(&observed, "one-ca")));
+    assert!(!renewed(&without_key(&observed, "one-etcd")));
 }

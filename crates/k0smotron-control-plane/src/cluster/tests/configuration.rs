@@ -27,9 +27,9 @@ fn a_version_may_be_written_without_v() {
 /// H-34.
 #[test]
 fn a_missing_data_source_is_named_and_the_pods_stay() {
-    let mut seen = with_spec("storage: {type: kine, kine: {dataSourceSecretName: db}}");
-    seen.source = Source::Missing("Secret db does not exist".into());
-    let plan = plan(&exposed(with_keys(seen)));
+    let mut observed = with_spec("storage: {type: kine, kine: {dataSourceSecretName: db}}");
+    observed.source = Source::Missing("Secret db does not exist".into());
+    let plan = plan(&exposed(with_keys(observed)));
     assert_eq!(condition(&plan, "Reconciled").reason, "DataSourceMissing");
     assert!(!effects(&plan).iter().any(|effect| effect.contains("StatefulSet")));
 }
@@ -37,21 +37,21 @@ fn a_missing_data_source_is_named_and_the_pods_stay() {
 /// H-16.
 #[test]
 fn a_dynamic_change_is_applied_in_the_workload_cluster_and_restarts_nothing() {
-    let mut seen = settled(SQLITE);
-    let template = seen.control_plane.clone().unwrap().fact.template;
-    seen.spec.k0s_config =
+    let mut observed = settled(SQLITE);
+    let template = observed.control_plane.clone().unwrap().fact.template;
+    observed.spec.k0s_config =
         serde_json::from_value(serde_json::json!({"spec": {"network": {"kuberouter": {"mtu": 1400}}}}))
             .unwrap();
-    seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
-    let next = plan(&seen);
+    observed.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+    let next = plan(&observed);
     assert!(matches!(next.effects.last(), Some(Effect::Act(Action::PushConfig(_)))), "{:?}", effects(&next));
     // The last valid spec, which is followed instead, may be older than what the workload cluster has.
     let refused = Observed {
         followed: super::settled::last_valid(vec![ValidationError::new("spec", "", "refused")]),
-        ..seen.clone()
+        ..observed.clone()
     };
     assert!(!effects(&plan(&refused)).iter().any(|effect| effect.starts_with("PushConfig")));
-    assert_eq!(after(seen, &next).control_plane.unwrap().fact.template, template);
+    assert_eq!(after(observed, &next).control_plane.unwrap().fact.template, template);
 }
 
 #[test]
@@ -59,23 +59,23 @@ fn h16_konnectivity_agents_get_the_chosen_node_port_and_lose_it_with_fixed_ports
     for (allocation, before, port) in
         [("Auto", None, Some(32529)), ("Auto", Some(31000), Some(32529)), ("Fixed", Some(32529), None)]
     {
-        let mut seen = settled(&format!(
+        let mut observed = settled(&format!(
             "storage: {{type: kine}}\nexternalAddress: a.test\nservice: {{type: NodePort, portAllocation: {allocation}}}"
         ));
-        seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
-        seen.pushed.as_mut().unwrap().agent_port = before;
-        let next = plan(&seen);
+        observed.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+        observed.pushed.as_mut().unwrap().agent_port = before;
+        let next = plan(&observed);
         let Some(Effect::Act(Action::PushConfig(config))) = next.effects.last() else {
             panic!("{:?}", effects(&next));
         };
         assert_eq!(config.agent_port, port);
-        assert_eq!(extent(&seen, &wanted(&seen), config), Extent::Konnectivity);
+        assert_eq!(extent(&observed, &wanted(&observed), config), Extent::Konnectivity);
         assert_eq!(condition(&next, "ConfigApplied").reason == "Applied", before.is_none());
         // An older manager compares only the digest.
         assert_eq!(config.digest, settled(SQLITE).pushed.unwrap().digest);
-        seen.pushed = Some(config.clone());
-        assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("PushConfig")));
-        assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Applied");
+        observed.pushed = Some(config.clone());
+        assert!(!effects(&plan(&observed)).iter().any(|effect| effect.starts_with("PushConfig")));
+        assert_eq!(condition(&plan(&observed), "ConfigApplied").reason, "Applied");
     }
 }
 
@@ -88,67 +88,69 @@ fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
         ("", false, true, Extent::All),
         (settings, true, true, Extent::All),
     ] {
-        let mut seen = settled(&format!("{SQLITE}\n{config}"));
-        let mut next = seen.pushed.clone().unwrap();
+        let mut observed = settled(&format!("{SQLITE}\n{config}"));
+        let mut next = observed.pushed.clone().unwrap();
         if is_new {
-            (seen.pushed, seen.status.dynamic_config) = (None, None);
+            (observed.pushed, observed.status.dynamic_config) = (None, None);
         }
         if is_restored {
-            seen.origin.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
+            observed.origin.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
             next.digest = "restored".into();
         }
-        assert_eq!(extent(&seen, &wanted(&seen), &next), expected);
+        assert_eq!(extent(&observed, &wanted(&observed), &next), expected);
     }
 }
 
 #[test]
 fn a_failed_attempt_is_repeated_even_if_the_status_has_that_configuration() {
-    let mut seen = settled(SQLITE);
-    let known = seen.known_config().unwrap();
+    let mut observed = settled(SQLITE);
+    let known = observed.known_config().unwrap();
     let uid = known.workload_uid.unwrap();
-    seen.workload = Some(Reach::Yes(WorkloadFacts { uid, kubelets: Vec::new() }));
-    let pushes = |seen: &Observed| effects(&plan(seen)).iter().any(|effect| effect.starts_with("PushConfig"));
-    assert!(!pushes(&seen));
-    let failure = PushFailure::after(None, &known.digest, false, "404".into(), seen.now);
-    seen.push_failed = Some(PushFailure { again: seen.now, ..failure });
-    assert!(pushes(&seen));
+    observed.workload = Some(Reach::Yes(WorkloadFacts { uid, kubelets: Vec::new() }));
+    let pushes =
+        |observed: &Observed| effects(&plan(observed)).iter().any(|effect| effect.starts_with("PushConfig"));
+    assert!(!pushes(&observed));
+    let failure = PushFailure::after(None, &known.digest, false, "404".into(), observed.now);
+    observed.push_failed = Some(PushFailure { again: observed.now, ..failure });
+    assert!(pushes(&observed));
 }
 
 #[test]
 fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is_reverted() {
-    let mut seen = settled(SQLITE);
-    let applied = seen.spec.k0s_config.clone();
+    let mut observed = settled(SQLITE);
+    let applied = observed.spec.k0s_config.clone();
     let other = serde_json::json!({"spec": {"network": {"kuberouter": {"mtu": 1400}}}});
-    seen.spec.k0s_config = serde_json::from_value(other).unwrap();
-    seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
-    let next = plan(&seen);
+    observed.spec.k0s_config = serde_json::from_value(other).unwrap();
+    observed.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+    let next = plan(&observed);
     let Some(Effect::Act(Action::PushConfig(config))) = next.effects.last() else {
         panic!("{:?}", effects(&next));
     };
-    seen.push_failed = Some(PushFailure {
+    observed.push_failed = Some(PushFailure {
         digest: config.digest.clone(),
         refused: true,
         message: "no".into(),
         times: 1,
-        again: seen.now.checked_add(SignedDuration::from_secs(2)).unwrap(),
+        again: observed.now.checked_add(SignedDuration::from_secs(2)).unwrap(),
     });
-    let pushes = |seen: &Observed| effects(&plan(seen)).iter().any(|effect| effect.starts_with("PushConfig"));
-    assert!(!pushes(&seen));
-    assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Rejected");
-    assert!(matches!(plan(&seen).next, Next::In(soon) if soon <= Duration::from_secs(2)));
-    let later = Observed { now: seen.push_failed.as_ref().unwrap().again, ..seen.clone() };
+    let pushes =
+        |observed: &Observed| effects(&plan(observed)).iter().any(|effect| effect.starts_with("PushConfig"));
+    assert!(!pushes(&observed));
+    assert_eq!(condition(&plan(&observed), "ConfigApplied").reason, "Rejected");
+    assert!(matches!(plan(&observed).next, Next::In(soon) if soon <= Duration::from_secs(2)));
+    let later = Observed { now: observed.push_failed.as_ref().unwrap().again, ..observed.clone() };
     assert!(pushes(&later));
-    seen.spec.k0s_config = applied;
-    assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Applied");
+    observed.spec.k0s_config = applied;
+    assert_eq!(condition(&plan(&observed), "ConfigApplied").reason, "Applied");
 }
 
 /// If k0s does not start with a dynamic setting, the workload cluster is not there to receive a correction.
 #[test]
 fn a_restart_that_the_user_asks_for_brings_the_current_configuration() {
-    let mut seen = disposable(SQLITE);
-    assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("WriteConfig")));
-    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
-    let next = effects(&plan(&seen));
+    let mut observed = disposable(SQLITE);
+    assert!(!effects(&plan(&observed)).iter().any(|effect| effect.starts_with("WriteConfig")));
+    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    let next = effects(&plan(&observed));
     assert!(next.iter().any(|effect| effect.starts_with("WriteConfig")), "{next:?}");
 }
 
@@ -172,16 +174,16 @@ fn an_unknown_field_of_the_k0s_configuration_is_named() {
 #[test]
 fn a_change_of_the_network_of_a_cluster_that_exists_is_refused() {
     let config = "\nk0sConfig: {spec: {network: {podCIDR: 10.1.0.0/16}}}";
-    let mut seen = settled(SQLITE);
-    assert!(seen.control_plane.as_ref().unwrap().annotation(NETWORK).unwrap().contains("10.244.0.0/16"));
-    seen.spec = with_spec(&format!("{SQLITE}{config}")).spec;
-    let refused = plan(&seen);
+    let mut observed = settled(SQLITE);
+    assert!(observed.control_plane.as_ref().unwrap().annotation(NETWORK).unwrap().contains("10.244.0.0/16"));
+    observed.spec = with_spec(&format!("{SQLITE}{config}")).spec;
+    let refused = plan(&observed);
     let reconciled = condition(&refused, "Reconciled");
     assert_eq!(reconciled.reason, "InvalidSpec");
     let beginning = "spec.k0sConfig.spec.network.podCIDR: cannot change from \"10.244.0.0/16\"";
     assert!(reconciled.message.starts_with(beginning), "{}", reconciled.message);
     assert!(refused.all_effects().next().is_none(), "{:?}", effects(&refused));
     // An older release did not record the network.
-    seen.control_plane.as_mut().unwrap().annotations.remove(NETWORK);
-    assert_ne!(condition(&plan(&seen), "Reconciled").reason, "InvalidSpec");
+    observed.control_plane.as_mut().unwrap().annotations.remove(NETWORK);
+    assert_ne!(condition(&plan(&observed), "Reconciled").reason, "InvalidSpec");
 }

@@ -8,17 +8,19 @@ use crate::cluster::plan::plan;
 #[test]
 fn only_pods_that_fail_and_lose_no_data_get_the_dynamic_part_in_their_file() {
     for (spec, fails, expected) in [(ETCD, true, true), (ETCD, false, false), (SQLITE, true, false)] {
-        let mut seen = settled(spec);
-        for pod in &mut seen.pods {
+        let mut observed = settled(spec);
+        for pod in &mut observed.pods {
             (pod.fact.ready_since, pod.fact.problem) = (None, fails.then(|| "Error (exit code 1)".into()));
         }
-        let template = |seen: &Observed| seen.control_plane.as_ref().unwrap().fact.template.clone();
-        let before = template(&seen);
-        assert_eq!(template(&reconciled(seen.clone())), before);
-        let seen =
-            changed(seen, &format!("{spec}\nk0sConfig: {{spec: {{scheduler: {{extraArgs: {{v: '2'}}}}}}}}"));
-        assert_eq!(template(&seen) != before, expected, "{spec}");
-        assert_eq!(effects(&plan(&seen))[0].starts_with("delete Pod"), expected);
-        assert_eq!(template(&reconciled(running(seen.clone()))), template(&seen));
+        let template = |observed: &Observed| observed.control_plane.as_ref().unwrap().fact.template.clone();
+        let before = template(&observed);
+        assert_eq!(template(&reconciled(observed.clone())), before);
+        let observed = changed(
+            observed,
+            &format!("{spec}\nk0sConfig: {{spec: {{scheduler: {{extraArgs: {{v: '2'}}}}}}}}"),
+        );
+        assert_eq!(template(&observed) != before, expected, "{spec}");
+        assert_eq!(effects(&plan(&observed))[0].starts_with("delete Pod"), expected);
+        assert_eq!(template(&reconciled(running(observed.clone()))), template(&observed));
     }
 }

@@ -13,45 +13,51 @@ use crate::cluster::situation::Situation;
 
 const SET: (&str, &str) = ("StatefulSet", "kmc-one");
 
-fn patched(mut seen: Observed, (kind, component): (&str, &str), type_: &str, content: &Value) -> Observed {
+fn patched(
+    mut observed: Observed,
+    (kind, component): (&str, &str),
+    type_: &str,
+    content: &Value,
+) -> Observed {
     let patch = json!({
         "target": {"kind": kind, "component": component}, "patch": {"type": type_, "content": content.to_string()},
     });
-    seen.spec.patches.push(serde_json::from_value(patch).unwrap());
-    seen
+    observed.spec.patches.push(serde_json::from_value(patch).unwrap());
+    observed
 }
 
 fn new(spec: &str) -> Observed {
     exposed(with_keys(with_spec(&format!("version: v1.36.3\n{spec}"))))
 }
 
-fn reconciled(seen: &Observed) -> (String, String) {
-    let condition = plan(seen).conditions.into_iter().find(|one| one.type_ == "Reconciled").unwrap();
+fn reconciled(observed: &Observed) -> (String, String) {
+    let condition = plan(observed).conditions.into_iter().find(|one| one.type_ == "Reconciled").unwrap();
     (condition.reason, condition.message)
 }
 
 #[test]
 fn h41_a_patch_follows_the_pod_template_and_is_applied_once() {
-    let seen = new("podTemplate: {spec: {priorityClassName: a, containers: [{name: sidecar, image: s}]}}");
+    let observed =
+        new("podTemplate: {spec: {priorityClassName: a, containers: [{name: sidecar, image: s}]}}");
     let operations = json!([
         {"op": "replace", "path": "/spec/template/spec/priorityClassName", "value": "b"},
         {"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--debug"},
     ]);
-    let seen = patched(seen, ("StatefulSet", "control-plane"), "json", &operations);
-    let first = applied(&seen, SET);
+    let observed = patched(observed, ("StatefulSet", "control-plane"), "json", &operations);
+    let first = applied(&observed, SET);
     let pod = &first["spec"]["template"]["spec"];
     assert_eq!((&pod["priorityClassName"], &pod["containers"][1]["name"]), (&json!("b"), &json!("sidecar")));
     assert_eq!(pod["containers"][0]["args"].to_string().matches("--debug").count(), 1);
     assert!(
-        applied(&seen, ("StatefulSet", "kmc-one-etcd"))["spec"]["template"]["spec"]["priorityClassName"]
+        applied(&observed, ("StatefulSet", "kmc-one-etcd"))["spec"]["template"]["spec"]["priorityClassName"]
             .is_null()
     );
 
     // Another release would build another template, so the one that runs is sent.
-    let next = plan(&seen);
-    let mut seen = running(after(seen, &next));
-    seen.control_plane.as_mut().unwrap().annotations.remove("k0smotron.io/template-rendered");
-    assert_eq!(applied(&seen, SET)["spec"], first["spec"]);
+    let next = plan(&observed);
+    let mut observed = running(after(observed, &next));
+    observed.control_plane.as_mut().unwrap().annotations.remove("k0smotron.io/template-rendered");
+    assert_eq!(applied(&observed, SET)["spec"], first["spec"]);
 }
 
 #[test]
@@ -61,16 +67,16 @@ fn h41_what_the_controller_depends_on_is_restored_and_named() {
         "spec": {"replicas": 0, "minReadySeconds": 3, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
             "template": {"metadata": {"labels": null, "finalizers": ["a.b/c"]}, "spec": {"containers": [{"name": "etcd", "image": "other"}]}}},
     });
-    let seen = patched(new(""), ("StatefulSet", "etcd"), "strategic", &changes);
-    let seen = patched(seen, ("ConfigMap", "etcd"), "merge", &json!({"data": null}));
+    let observed = patched(new(""), ("StatefulSet", "etcd"), "strategic", &changes);
+    let observed = patched(observed, ("ConfigMap", "etcd"), "merge", &json!({"data": null}));
     let mut expected = applied(&new(""), ("StatefulSet", "kmc-one-etcd"));
     expected["metadata"]["labels"]["own"] = json!("y");
     expected["spec"]["minReadySeconds"] = json!(3);
-    let mut set = applied(&seen, ("StatefulSet", "kmc-one-etcd"));
+    let mut set = applied(&observed, ("StatefulSet", "kmc-one-etcd"));
     set["metadata"]["annotations"] = expected["metadata"]["annotations"].clone();
     assert_eq!(set, expected);
-    assert!(applied(&seen, ("ConfigMap", "kmc-one-etcd-members"))["data"]["members.json"].is_string());
-    let (reason, message) = reconciled(&seen);
+    assert!(applied(&observed, ("ConfigMap", "kmc-one-etcd-members"))["data"]["members.json"].is_string());
+    let (reason, message) = reconciled(&observed);
     assert_eq!(reason, "Reconciled");
     for part in [
         "spec.patches[1] has no effect",
@@ -88,15 +94,15 @@ fn h40_a_patch_gives_a_route_no_other_host_name() {
     let rule = |path: &str| {
         let operation =
             json!([{"op": "replace", "path": format!("/spec/rules/0/{path}"), "value": "changed"}]);
-        let seen = patched(ingress(), ("Ingress", "ingress"), "json", &operation);
-        applied(&seen, ("Ingress", "kmc-one"))["spec"]["rules"][0].to_string()
+        let observed = patched(ingress(), ("Ingress", "ingress"), "json", &operation);
+        applied(&observed, ("Ingress", "kmc-one"))["spec"]["rules"][0].to_string()
     };
     assert!(!rule("host").contains("changed") && rule("http/paths/0/pathType").contains("changed"));
     let other_backend = json!([{"op": "add", "path": "/spec/rules/0/http/paths/-",
         "value": {"path": "/a", "pathType": "Prefix", "backend": {"service": {"name": "other"}}}}]);
-    let seen = patched(ingress(), ("Ingress", "ingress"), "json", &other_backend);
+    let observed = patched(ingress(), ("Ingress", "ingress"), "json", &other_backend);
     assert_eq!(
-        applied(&seen, ("Ingress", "kmc-one"))["spec"],
+        applied(&observed, ("Ingress", "kmc-one"))["spec"],
         applied(&ingress(), ("Ingress", "kmc-one"))["spec"]
     );
 }
@@ -105,9 +111,9 @@ fn h40_a_patch_gives_a_route_no_other_host_name() {
 fn h60_a_patch_allows_no_egress() {
     let (plain, name) = (new("networkPolicy: {enabled: true}"), ("NetworkPolicy", "kmc-one"));
     let open = json!({"spec": {"policyTypes": ["Ingress", "Egress"], "egress": [{}]}});
-    let seen = patched(plain.clone(), ("NetworkPolicy", "control-plane"), "merge", &open);
-    assert_eq!(applied(&seen, name)["spec"], applied(&plain, name)["spec"]);
-    assert!(reconciled(&seen).1.contains("spec.egress"));
+    let observed = patched(plain.clone(), ("NetworkPolicy", "control-plane"), "merge", &open);
+    assert_eq!(applied(&observed, name)["spec"], applied(&plain, name)["spec"]);
+    assert!(reconciled(&observed).1.contains("spec.egress"));
 }
 
 #[test]
@@ -142,13 +148,13 @@ fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
         ),
         ("strategic", pod(json!({"containers": [{"image": "i"}]})), "an item of containers has no name"),
     ] {
-        let seen = patched(new(""), ("StatefulSet", "control-plane"), type_, &content);
-        let (reason, message) = reconciled(&seen);
+        let observed = patched(new(""), ("StatefulSet", "control-plane"), type_, &content);
+        let (reason, message) = reconciled(&observed);
         assert!(
             reason == "InvalidPatch" && message.starts_with("spec.patches[0]") && message.contains(text),
             "{message}"
         );
-        assert!(effects(&plan(&seen)).is_empty());
+        assert!(effects(&plan(&observed)).is_empty());
     }
 }
 
@@ -170,36 +176,37 @@ fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload
             "cannot change spec.workerProfiles of k0s; use spec.k0sConfig",
         ),
     ] {
-        let seen = exposed(with_keys(with_spec("version: v1.36.3+k0s.2")));
-        let (_, message) = reconciled(&patched(seen, target, "merge", &content));
+        let observed = exposed(with_keys(with_spec("version: v1.36.3+k0s.2")));
+        let (_, message) = reconciled(&patched(observed, target, "merge", &content));
         assert!(message.contains(text), "{message}");
     }
-    let seen = patched(new(""), ("ConfigMap", "telemetry"), "merge", &json!({"immutable": true}));
-    assert!(applied(&seen, ("ConfigMap", "kmc-one-telemetry-config"))["immutable"].is_null());
+    let observed = patched(new(""), ("ConfigMap", "telemetry"), "merge", &json!({"immutable": true}));
+    assert!(applied(&observed, ("ConfigMap", "kmc-one-telemetry-config"))["immutable"].is_null());
 }
 
 #[test]
 fn a_cluster_is_maintained_although_a_patch_of_its_last_valid_spec_has_stopped_fitting() {
     let unfit = json!([{"op": "remove", "path": "/spec/template/spec/former"}]);
-    let mut seen = patched(serving("version: v1.36.3"), ("StatefulSet", "control-plane"), "json", &unfit);
-    seen.followed = super::settled::last_valid(crate::cluster::rules::spec::validation::errors(&seen));
-    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
-    let effects = effects(&plan(&seen));
+    let mut observed = patched(serving("version: v1.36.3"), ("StatefulSet", "control-plane"), "json", &unfit);
+    observed.followed =
+        super::settled::last_valid(crate::cluster::rules::spec::validation::errors(&observed));
+    observed.secrets.retain(|secret| secret.name != "one-kubeconfig");
+    let effects = effects(&plan(&observed));
     let has = |effect: &str| effects.iter().any(|one| one == effect);
     assert!(has("WriteKubeconfig") && has("apply StatefulSet kmc-one-etcd"), "{effects:?}");
-    assert_eq!(reconciled(&seen).0, "InvalidPatch");
-    seen.spec.hibernate = Some(true);
-    let set = applied(&seen, SET);
+    assert_eq!(reconciled(&observed).0, "InvalidPatch");
+    observed.spec.hibernate = Some(true);
+    let set = applied(&observed, SET);
     assert_eq!(set["spec"]["replicas"], 0);
-    assert_eq!(set["spec"]["template"], seen.control_plane.unwrap().fact.template());
+    assert_eq!(set["spec"]["template"], observed.control_plane.unwrap().fact.template());
 }
 
 #[test]
 fn h41_a_patched_configuration_keeps_the_generated_values() {
     let text =
         json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {sans: [patched], externalAddress: former}}"}});
-    let seen = patched(new(""), ("ConfigMap", "cluster-config"), "merge", &text);
-    let situation = Situation::of(&seen).unwrap();
+    let observed = patched(new(""), ("ConfigMap", "cluster-config"), "merge", &text);
+    let situation = Situation::of(&observed).unwrap();
     let whole = config(&situation.wanted, &situation.discovered().unwrap(), None).unwrap();
     let api = &whole["spec"]["api"];
     assert_eq!((&api["port"], &api["externalAddress"]), (&json!(30443), &json!("10.96.0.10")));
@@ -213,14 +220,14 @@ fn h41_a_patched_configuration_keeps_the_generated_values() {
 #[test]
 fn h12_a_patched_script_still_ends_before_its_certificates_expire() {
     let script = json!({"data": {"k0smotron-entrypoint.sh": "exec k0s"}});
-    let seen = patched(
+    let observed = patched(
         new("storage: {type: kine}\npersistence: {type: emptyDir}"),
         ("ConfigMap", "entrypoint"),
         "merge",
         &script,
     );
-    assert_eq!(applied(&seen, SET)["spec"]["template"]["spec"]["containers"][0]["args"][0], "timeout");
-    assert!(script::restarts_itself(&after(seen.clone(), &plan(&seen)).control_plane.unwrap()));
+    assert_eq!(applied(&observed, SET)["spec"]["template"]["spec"]["containers"][0]["args"][0], "timeout");
+    assert!(script::restarts_itself(&after(observed.clone(), &plan(&observed)).control_plane.unwrap()));
 }
 
 #[test]
@@ -233,23 +240,23 @@ fn h41_a_patch_does_not_move_the_api_unnoticed() {
     assert!(reconciled(&on_nodes("merge", json!({"spec": {"type": "ClusterIP"}}))).1.contains("spec.type"));
 
     let plain = new("ingress: {apiHost: a.example.com, konnectivityHost: k.example.com}");
-    let seen =
+    let observed =
         patched(plain.clone(), ("Ingress", "ingress"), "merge", &json!({"metadata": {"annotations": null}}));
-    assert_ne!(routing::settings(&seen), routing::settings(&plain), "another handshake is due");
+    assert_ne!(routing::settings(&observed), routing::settings(&plain), "another handshake is due");
 }
 
 #[test]
 fn a_json_patch_can_add_an_annotation_to_a_stateful_set() {
     let operations = json!([{"op": "add", "path": "/metadata/annotations/a", "value": "b"}]);
-    let seen = patched(new(""), ("StatefulSet", "control-plane"), "json", &operations);
-    assert_eq!(applied(&seen, SET)["metadata"]["annotations"]["a"], "b");
+    let observed = patched(new(""), ("StatefulSet", "control-plane"), "json", &operations);
+    assert_eq!(applied(&observed, SET)["metadata"]["annotations"]["a"], "b");
 }
 
 #[test]
 fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_not() {
     let template = |target, content: Value| {
-        let seen = patched(serving("version: v1.36.3"), target, "merge", &content);
-        applied(&seen, SET)["spec"]["template"].clone()
+        let observed = patched(serving("version: v1.36.3"), target, "merge", &content);
+        applied(&observed, SET)["spec"]["template"].clone()
     };
     let plain = applied(&serving("version: v1.36.3"), SET)["spec"]["template"].clone();
     let labelled = json!({"metadata": {"labels": {"a": "b"}}});
@@ -273,9 +280,12 @@ fn a_copied_configuration_may_not_name_the_authentication_file_if_the_pod_lacks_
     let text = "spec: {api: {extraArgs: {authentication-config: /etc/k0s/authentication.yaml}}}";
     let oidc = "k0sConfig: {spec: {api: {extraArgs: {oidc-client-id: a}}}}";
     for (spec, reason) in [("", "Reconciled"), (oidc, "InvalidPatch")] {
-        let seen = exposed(with_keys(with_spec(&format!("version: v1.36.3+k0s.2\n{spec}"))));
+        let observed = exposed(with_keys(with_spec(&format!("version: v1.36.3+k0s.2\n{spec}"))));
         let content = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
-        assert_eq!(reconciled(&patched(seen, ("ConfigMap", "cluster-config"), "merge", &content)).0, reason);
+        assert_eq!(
+            reconciled(&patched(observed, ("ConfigMap", "cluster-config"), "merge", &content)).0,
+            reason
+        );
     }
 }
 
@@ -306,8 +316,8 @@ fn h41_the_audit_sidecar_can_be_resized_but_the_log_cannot_be_bypassed() {
     assert!(message.contains("rename yours"), "{message}");
     let flag =
         json!([{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--config=/own"}]);
-    for (seen, is_refused) in [(with(""), true), (new(""), false)] {
-        let (_, message) = reconciled(&patched(seen, ("StatefulSet", "control-plane"), "json", &flag));
+    for (observed, is_refused) in [(with(""), true), (new(""), false)] {
+        let (_, message) = reconciled(&patched(observed, ("StatefulSet", "control-plane"), "json", &flag));
         assert_eq!(message.contains("--config must stay"), is_refused, "{message}");
     }
 }
@@ -319,14 +329,14 @@ fn k0s40_the_node_mask_restarts_no_pod_and_survives_a_patch_that_lacks_it() {
     let spec =
         |flags: Value| json!({"network": {"dualStack": dual}, "controllerManager": {"extraArgs": flags}});
     let with = |flags| new(&format!("k0sConfig: {}", json!({"spec": spec(flags)})));
-    let seen = with(json!({"v": "2"}));
-    let (pushed, _) = dynamic_part(&super::world::wanted(&seen));
+    let observed = with(json!({"v": "2"}));
+    let (pushed, _) = dynamic_part(&super::world::wanted(&observed));
     assert_eq!(pushed["controllerManager"]["extraArgs"], json!({"v": "2", "node-cidr-mask-size-ipv6": "64"}));
     let unfitted = with(json!({"v": "2", "allocate-node-cidrs": "false"}));
-    assert_eq!(applied(&seen, SET), applied(&unfitted, SET));
+    assert_eq!(applied(&observed, SET), applied(&unfitted, SET));
 
     let text = json!({"spec": spec(json!({"v": "2"}))}).to_string();
     let content = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
-    let seen = patched(seen, ("ConfigMap", "cluster-config"), "merge", &content);
-    assert_eq!(crate::cluster::rules::spec::validation::errors(&seen), []);
+    let observed = patched(observed, ("ConfigMap", "cluster-config"), "merge", &content);
+    assert_eq!(crate::cluster::rules::spec::validation::errors(&observed), []);
 }

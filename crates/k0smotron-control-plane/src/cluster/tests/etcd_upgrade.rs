@@ -2,7 +2,7 @@
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::Object;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 
@@ -10,16 +10,19 @@ use crate::cluster::plan::plan;
 fn it_is_open_until_the_new_image_has_started() {
     let spec = |version| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:v{version}'}}}}");
     for has_started in [false, true] {
-        let mut seen = running(changed(settled(&spec("3.5.26")), &spec("3.6.1")));
+        let mut observed = running(changed(settled(&spec("3.5.26")), &spec("3.6.1")));
         if has_started {
-            seen = reconciled(seen);
+            observed = reconciled(observed);
         }
-        for Seen { fact, .. } in &mut seen.etcd_pods {
+        for Object { fact, .. } in &mut observed.etcd_pods {
             (fact.ready_since, fact.running_since, fact.problem) = (None, None, Some("ErrImagePull".into()));
         }
-        let seen = changed(reconciled(seen), &spec("3.5.26"));
-        assert_eq!(condition(&plan(&seen), "ControlPlaneUpToDate").reason == "UpgradeBlocked", has_started);
-        assert_eq!(effects(&plan(&seen))[0].starts_with("delete Pod kmc-one-etcd"), !has_started);
+        let observed = changed(reconciled(observed), &spec("3.5.26"));
+        assert_eq!(
+            condition(&plan(&observed), "ControlPlaneUpToDate").reason == "UpgradeBlocked",
+            has_started
+        );
+        assert_eq!(effects(&plan(&observed))[0].starts_with("delete Pod kmc-one-etcd"), !has_started);
     }
 }
 
@@ -33,9 +36,9 @@ fn k0s_34_several_members_reach_3_6_only_from_a_patch_that_repairs_their_list() 
         ("3.5.13", "3.5.26", "", false),
         ("3.5.26", "3.6.14", "", false),
     ] {
-        let mut seen = changed(settled(&spec(from)), &spec(to));
-        seen.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), allowed.into());
-        let plan = plan(&seen);
+        let mut observed = changed(settled(&spec(from)), &spec(to));
+        observed.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), allowed.into());
+        let plan = plan(&observed);
         let found = condition(&plan, "ControlPlaneUpToDate");
         assert_eq!(found.reason == "UpgradeBlocked", is_held, "{from} to {to}: {}", found.message);
         assert_eq!(found.message.contains("3.5.26 or"), is_held);
@@ -45,21 +48,24 @@ fn k0s_34_several_members_reach_3_6_only_from_a_patch_that_repairs_their_list() 
 #[test]
 fn k0s35_only_the_template_that_follows_3_5_takes_early_raft_snapshots() {
     let spec = |version| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:v{version}'}}}}");
-    let mut seen = settled(&spec("3.5.33"));
+    let mut observed = settled(&spec("3.5.33"));
     for (version, is_early) in [("3.6.14", true), ("3.6.14", true), ("3.6.14", true), ("3.7.1", false)] {
-        seen = running(changed(seen, &spec(version)));
-        assert_eq!(seen.etcd.as_ref().unwrap().fact.template.contains("--snapshot-count=100\""), is_early);
+        observed = running(changed(observed, &spec(version)));
+        assert_eq!(
+            observed.etcd.as_ref().unwrap().fact.template.contains("--snapshot-count=100\""),
+            is_early
+        );
     }
     assert!(!settled(&spec("3.6.14")).etcd.unwrap().fact.template.contains("--snapshot-count=100"));
 }
 
 /// Why the spec is not followed. Then the StatefulSet must have kept its image.
-fn hold(seen: &Observed) -> Option<String> {
-    let plan = plan(seen);
+fn hold(observed: &Observed) -> Option<String> {
+    let plan = plan(observed);
     let found = condition(&plan, "ControlPlaneUpToDate");
     let is_held = found.reason == "UpgradeBlocked";
-    let image = seen.etcd.as_ref().and_then(|set| set.fact.image());
-    assert_eq!(image.as_deref() != seen.spec.own_etcd_image(), is_held, "{}", found.message);
+    let image = observed.etcd.as_ref().and_then(|set| set.fact.image());
+    assert_eq!(image.as_deref() != observed.spec.own_etcd_image(), is_held, "{}", found.message);
     is_held.then(|| found.message.clone())
 }
 
@@ -83,12 +89,12 @@ fn h165_a_flag_that_3_7_lacks_holds_it_back_until_it_is_replaced() {
 fn h165_the_way_back_stays_open_if_the_new_image_exits_on_a_flag() {
     let spec = |version| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:v{version}'}}}}");
     for (error, is_open) in [("flag provided but not defined: -enable-v2", true), ("panic: bad log", false)] {
-        let mut seen = running(changed(settled(&spec("3.5.26")), &spec("3.6.1")));
-        for Seen { fact, .. } in &mut seen.etcd_pods {
+        let mut observed = running(changed(settled(&spec("3.5.26")), &spec("3.6.1")));
+        for Object { fact, .. } in &mut observed.etcd_pods {
             (fact.ready_since, fact.running_since) = (None, None);
             fact.problem = Some(format!("Error (exit code 2): {error}"));
         }
-        assert_eq!(hold(&changed(reconciled(seen), &spec("3.5.26"))).is_none(), is_open);
+        assert_eq!(hold(&changed(reconciled(observed), &spec("3.5.26"))).is_none(), is_open);
     }
 }
 
@@ -96,8 +102,8 @@ fn h165_the_way_back_stays_open_if_the_new_image_exits_on_a_flag() {
 fn h165_3_7_needs_3_6_11() {
     let spec = |version| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:v{version}'}}}}");
     assert_eq!(hold(&changed(settled(&spec("3.6.11")), &spec("3.7.1"))), None);
-    let mut seen = changed(settled(&spec("3.6.10")), &spec("3.7.1"));
-    assert!(hold(&seen).unwrap().contains("to 3.6.11 or a later 3.6 first"));
-    seen.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), "v3.7.1".into());
-    assert_eq!(hold(&reconciled(seen)), None);
+    let mut observed = changed(settled(&spec("3.6.10")), &spec("3.7.1"));
+    assert!(hold(&observed).unwrap().contains("to 3.6.11 or a later 3.6 first"));
+    observed.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), "v3.7.1".into());
+    assert_eq!(hold(&reconciled(observed)), None);
 }

@@ -23,21 +23,21 @@ fn days(number: i64) -> SignedDuration {
 /// H-13.
 #[test]
 fn a_ca_that_expires_within_180_days_is_reported_once_a_week() {
-    let mut seen = settled(SQLITE_ON_A_PVC);
-    let expire_in = |days_left: i64, seen: &mut Observed| {
-        let now = seen.now;
-        for secret in seen.secrets.iter_mut().filter(|secret| secret.name == "one-ca") {
+    let mut observed = settled(SQLITE_ON_A_PVC);
+    let expire_in = |days_left: i64, observed: &mut Observed| {
+        let now = observed.now;
+        for secret in observed.secrets.iter_mut().filter(|secret| secret.name == "one-ca") {
             secret.fact.validity = Some((now, now.checked_add(days(days_left)).unwrap()));
         }
     };
-    expire_in(181, &mut seen);
-    let early = plan(&seen);
+    expire_in(181, &mut observed);
+    let early = plan(&observed);
     assert!(condition(&early, "CertificatesAvailable").message.is_empty());
     assert!(matches!(early.next, Next::In(time) if time <= std::time::Duration::from_hours(24)));
     let mut weeks = Vec::new();
     for left in [179, 176, 174] {
-        expire_in(left, &mut seen);
-        let plan = plan(&seen);
+        expire_in(left, &mut observed);
+        let plan = plan(&observed);
         let event = event(&plan, "CAExpiring").unwrap();
         assert!(event.warning && event.publish == PublishWhen::MessageChanged("CertificatesAvailable"));
         weeks.push(event.message.split(", in ").nth(1).unwrap().to_owned());
@@ -49,12 +49,12 @@ fn a_ca_that_expires_within_180_days_is_reported_once_a_week() {
 /// H-12.
 #[test]
 fn a_restart_for_certificates_is_announced_fourteen_days_before() {
-    let mut seen = settled(SQLITE_ON_A_PVC);
-    let started = seen.pods[0].fact.running_since.unwrap();
-    seen.now = started.checked_add(days(290)).unwrap();
-    assert!(event(&plan(&seen), "CertificateRestartDue").is_none());
-    seen.now = started.checked_add(days(292)).unwrap();
-    let due = plan(&seen);
+    let mut observed = settled(SQLITE_ON_A_PVC);
+    let started = observed.pods[0].fact.running_since.unwrap();
+    observed.now = started.checked_add(days(290)).unwrap();
+    assert!(event(&plan(&observed), "CertificateRestartDue").is_none());
+    observed.now = started.checked_add(days(292)).unwrap();
+    let due = plan(&observed);
     let event = event(&due, "CertificateRestartDue").unwrap();
     assert!(event.message.starts_with("kmc-one-0 restarts on 2027-04-02"), "{}", event.message);
     assert!(!effects(&due).iter().any(|effect| effect.starts_with("delete")), "not yet");
@@ -63,15 +63,15 @@ fn a_restart_for_certificates_is_announced_fourteen_days_before() {
 /// H-8.
 #[test]
 fn an_event_names_the_objects_that_are_pruned() {
-    let mut seen = settled(SQLITE_ON_A_PVC);
-    let mut former = seen.services[0].clone();
+    let mut observed = settled(SQLITE_ON_A_PVC);
+    let mut former = observed.services[0].clone();
     former.name = "kmc-one-lb".into();
-    seen.services.push(former);
-    seen.now = seen.now.checked_add(days(1)).unwrap();
-    for service in &mut seen.services {
+    observed.services.push(former);
+    observed.now = observed.now.checked_add(days(1)).unwrap();
+    for service in &mut observed.services {
         service.created = service.created.and_then(|at| at.checked_sub(days(1)).ok());
     }
-    let pruned = plan(&seen);
+    let pruned = plan(&observed);
     assert!(effects(&pruned).contains(&"delete Service kmc-one-lb".to_owned()), "{:?}", effects(&pruned));
     assert!(event(&pruned, "Pruned").unwrap().message.ends_with("Service kmc-one-lb"));
 }
@@ -80,40 +80,40 @@ fn an_event_names_the_objects_that_are_pruned() {
 /// quorum.
 #[test]
 fn a_promoted_member_that_is_not_ready_yet_is_scaling_and_not_a_lost_quorum() {
-    let mut seen = settled(ETCD);
-    let now = seen.now;
-    for pod in &mut seen.etcd_pods[1..] {
+    let mut observed = settled(ETCD);
+    let now = observed.now;
+    for pod in &mut observed.etcd_pods[1..] {
         pod.created = now.checked_sub(SignedDuration::from_secs(20)).ok();
         pod.fact.ready_since = None;
     }
-    assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, "QuorumLost");
-    seen.status.conditions = vec![
+    assert_eq!(condition(&plan(&observed), "EtcdHealthy").reason, "QuorumLost");
+    observed.status.conditions = vec![
         serde_json::from_value(
             serde_json::json!({"type": "EtcdHealthy", "status": "False", "reason": "Scaling",
             "message": "", "lastTransitionTime": now.to_string()}),
         )
         .unwrap(),
     ];
-    let growing = plan(&seen);
+    let growing = plan(&observed);
     assert_eq!(condition(&growing, "EtcdHealthy").reason, "Scaling");
     assert_eq!(condition(&growing, "EtcdHealthy").status, ConditionStatus::False);
     assert!(matches!(growing.next, Next::In(_)), "a timer looks again");
-    seen.now = now.checked_add(SignedDuration::from_mins(2)).unwrap();
-    assert_eq!(condition(&plan(&seen), "EtcdHealthy").reason, "QuorumLost");
+    observed.now = now.checked_add(SignedDuration::from_mins(2)).unwrap();
+    assert_eq!(condition(&plan(&observed), "EtcdHealthy").reason, "QuorumLost");
 }
 
 /// H-31.
 #[test]
 fn a_member_that_has_lost_its_volume_is_reported_in_a_warning() {
-    let mut seen = settled(ETCD);
-    let members = seen.config_maps.iter().find(|map| map.name == "kmc-one-etcd-members").cloned();
-    assert!(members.is_some(), "a record is needed: {:?}", seen.config_maps);
-    seen.claims.retain(|claim| !claim.name.ends_with("-1"));
-    for pod in seen.etcd_pods.iter_mut().filter(|pod| pod.name.ends_with("-1")) {
+    let mut observed = settled(ETCD);
+    let members = observed.config_maps.iter().find(|map| map.name == "kmc-one-etcd-members").cloned();
+    assert!(members.is_some(), "a record is needed: {:?}", observed.config_maps);
+    observed.claims.retain(|claim| !claim.name.ends_with("-1"));
+    for pod in observed.etcd_pods.iter_mut().filter(|pod| pod.name.ends_with("-1")) {
         pod.fact.ready_since = None;
     }
-    seen.members = Some(Reach::Yes(three_members()));
-    let removal = plan(&seen);
+    observed.members = Some(Reach::Yes(three_members()));
+    let removal = plan(&observed);
     assert!(removal.all_effects().any(|effect| matches!(effect, Effect::Act(_))), "{:?}", effects(&removal));
     let event = event(&removal, "MemberLost").unwrap();
     assert!(event.warning && event.message.starts_with("kmc-one-etcd-1 lost its data"), "{}", event.message);

@@ -13,20 +13,20 @@ const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence
 
 /// The new cluster, which still finds the objects of the former one except its StatefulSet.
 fn created_again() -> Observed {
-    let mut seen = settled(SQLITE);
-    seen.origin.uid = "uid-2".into();
-    seen.origin.annotations.clear();
-    seen.origin.labels.clear();
-    seen.created = Some(seen.now);
-    seen.control_plane = None;
-    seen
+    let mut observed = settled(SQLITE);
+    observed.origin.uid = "uid-2".into();
+    observed.origin.annotations.clear();
+    observed.origin.labels.clear();
+    observed.created = Some(observed.now);
+    observed.control_plane = None;
+    observed
 }
 
 #[test]
 fn the_cas_of_a_deleted_cluster_are_not_adopted() {
-    let mut seen = created_again();
-    former::set_aside(&mut seen);
-    let next = plan(&seen);
+    let mut observed = created_again();
+    former::set_aside(&mut observed);
+    let next = plan(&observed);
     assert!(next.all_effects().next().is_none(), "{:?}", effects(&next));
     let reconciled = condition(&next, "Reconciled");
     assert_eq!(
@@ -41,29 +41,31 @@ fn the_cas_of_a_deleted_cluster_are_not_adopted() {
     );
 
     // Garbage collection has removed them all.
-    former::set_aside(&mut seen);
-    let next = effects(&plan(&seen));
+    former::set_aside(&mut observed);
+    let next = effects(&plan(&observed));
     assert!(next.contains(&"MakeKeys { cas: [Ca, Proxy, Sa], certificates: [] }".to_owned()), "{next:?}");
 }
 
 #[test]
 fn cas_that_users_bring_are_used_whoever_controls_them() {
-    let mut seen = created_again();
-    seen.secrets.retain(|secret| ["one-ca", "one-sa", "one-proxy"].contains(&&*secret.name));
-    (seen.pods, seen.services, seen.config_maps) = (Vec::new(), Vec::new(), Vec::new());
-    for (secret, controller) in seen.secrets.iter_mut().zip([None, Some("uid of an ExternalSecret"), None]) {
+    let mut observed = created_again();
+    observed.secrets.retain(|secret| ["one-ca", "one-sa", "one-proxy"].contains(&&*secret.name));
+    (observed.pods, observed.services, observed.config_maps) = (Vec::new(), Vec::new(), Vec::new());
+    for (secret, controller) in
+        observed.secrets.iter_mut().zip([None, Some("uid of an ExternalSecret"), None])
+    {
         (secret.controller, secret.cluster) = (controller.map(Into::into), None);
     }
-    former::set_aside(&mut seen);
-    let next = effects(&plan(&seen));
+    former::set_aside(&mut observed);
+    let next = effects(&plan(&observed));
     assert_eq!(next, ["AddFinalizer", "apply Service kmc-one"]);
 }
 
 #[test]
 fn pods_of_a_deleted_statefulset_still_belong_to_this_cluster() {
-    let mut seen = settled(SQLITE);
-    seen.created = seen.now.checked_sub(SignedDuration::from_hours(1)).ok();
-    seen.control_plane = None;
-    former::set_aside(&mut seen);
-    assert!(seen.former.is_empty(), "{:?}", seen.former);
+    let mut observed = settled(SQLITE);
+    observed.created = observed.now.checked_sub(SignedDuration::from_hours(1)).ok();
+    observed.control_plane = None;
+    former::set_aside(&mut observed);
+    assert!(observed.former.is_empty(), "{:?}", observed.former);
 }

@@ -2,27 +2,27 @@
 //! are sent.
 
 use super::world::{as_json, exposed, with_keys, with_spec};
-use crate::cluster::model::facts::{NodeFact, Seen};
+use crate::cluster::model::facts::{NodeFact, Object};
 use crate::cluster::plan::plan;
 
 fn check(name: &str, spec: &str) {
-    let mut seen = exposed(with_keys(with_spec(spec)));
-    if seen.spec.service_type() == api::hosted::ServiceType::NodePort {
+    let mut observed = exposed(with_keys(with_spec(spec)));
+    if observed.spec.service_type() == api::hosted::ServiceType::NodePort {
         let fact = NodeFact {
             schedulable: true,
             ready: true,
             ipv4: Some("192.0.2.1".into()),
             ..NodeFact::default()
         };
-        seen.nodes.push(Seen { name: "node".into(), fact, ..Seen::default() });
+        observed.nodes.push(Object { name: "node".into(), fact, ..Object::default() });
     }
-    if seen.spec.kine_source() != api::defaults::KineSource::Sqlite {
-        seen.source = crate::cluster::observe::Source::Known("digest of the address".into());
+    if observed.spec.kine_source() != api::defaults::KineSource::Sqlite {
+        observed.source = crate::cluster::observe::Source::Known("digest of the address".into());
     }
-    for service in &mut seen.services {
+    for service in &mut observed.services {
         service.fact.balancers = vec!["192.0.2.9".into()];
     }
-    insta::assert_yaml_snapshot!(name, as_json(&plan(&seen)));
+    insta::assert_yaml_snapshot!(name, as_json(&plan(&observed)));
 }
 
 #[test]

@@ -18,17 +18,17 @@ fn spec(size: &str) -> String {
 
 /// Three members with 2Gi, whose spec now has this size, and whose PVCs ask for and have the other sizes.
 fn changed(size: &str, requested: &str, capacity: &str) -> Observed {
-    let mut seen = settled(&spec("2Gi"));
-    seen.spec = with_spec(&spec(size)).spec;
-    seen.members = Some(Reach::Yes(three_members()));
-    for claim in &mut seen.claims {
+    let mut observed = settled(&spec("2Gi"));
+    observed.spec = with_spec(&spec(size)).spec;
+    observed.members = Some(Reach::Yes(three_members()));
+    for claim in &mut observed.claims {
         (claim.fact.requested, claim.fact.capacity) = (requested.into(), capacity.into());
     }
-    seen
+    observed
 }
 
-fn patched(seen: &Observed) -> usize {
-    plan(seen).all_effects().filter(|effect| matches!(effect, Effect::Patch { .. })).count()
+fn patched(observed: &Observed) -> usize {
+    plan(observed).all_effects().filter(|effect| matches!(effect, Effect::Patch { .. })).count()
 }
 
 #[test]
@@ -37,16 +37,16 @@ fn only_bound_pvcs_with_a_smaller_volume_ask_for_the_size() {
     assert_eq!(patched(&changed("3221225472", "3Gi", "2Gi")), 0, "the same size");
     assert_eq!(patched(&changed("3Gi", "2Gi", "10Gi")), 0, "the provider has rounded up");
     assert_eq!(patched(&changed("3Gi", "3Ti", "2Gi")), 3, "a size that no provider has is taken back");
-    let mut seen = changed("3Gi", "2Gi", "2Gi");
-    seen.claims[0].fact.phase = "Pending".into();
-    assert_eq!(patched(&seen), 2);
+    let mut observed = changed("3Gi", "2Gi", "2Gi");
+    observed.claims[0].fact.phase = "Pending".into();
+    assert_eq!(patched(&observed), 2);
 }
 
 #[test]
 fn the_condition_has_the_words_of_the_provider() {
-    let mut seen = changed("3Gi", "3Gi", "2Gi");
-    seen.claims[0].fact.resize_error = Some("the pool is full".into());
-    let next = plan(&seen);
+    let mut observed = changed("3Gi", "3Gi", "2Gi");
+    observed.claims[0].fact.resize_error = Some("the pool is full".into());
+    let next = plan(&observed);
     let growing = condition(&next, "ControlPlaneUpToDate");
     assert_eq!(growing.reason, "VolumesGrowing");
     assert!(growing.message.ends_with("etcd-data-kmc-one-etcd-0 to 3Gi: the pool is full"), "{growing:?}");
@@ -55,77 +55,77 @@ fn the_condition_has_the_words_of_the_provider() {
 
 #[test]
 fn a_pod_restarts_once_if_the_kubelet_has_not_grown_its_file_system_in_time() {
-    let mut seen = changed("3Gi", "3Gi", "2Gi");
-    for claim in &mut seen.claims {
-        claim.fact.file_system_pending = Some(seen.now);
+    let mut observed = changed("3Gi", "3Gi", "2Gi");
+    for claim in &mut observed.claims {
+        claim.fact.file_system_pending = Some(observed.now);
     }
-    let waiting = plan(&seen);
+    let waiting = plan(&observed);
     assert_eq!(waiting.step, "VolumesGrowing");
     assert_eq!(waiting.next, reconcile::Next::In(std::time::Duration::from_mins(3)));
 
-    seen.now += SignedDuration::from_mins(3);
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-1"], "the leader is last");
-    let ready = seen.etcd_pods[1].fact.ready_since.take();
-    seen.etcd_pods[1].created = Some(seen.now);
-    assert!(!plan(&seen).disruptive, "another member is not Ready");
-    seen.etcd_pods[1].fact.ready_since = ready;
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-0"], "whatever the first PVC says");
+    observed.now += SignedDuration::from_mins(3);
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-1"], "the leader is last");
+    let ready = observed.etcd_pods[1].fact.ready_since.take();
+    observed.etcd_pods[1].created = Some(observed.now);
+    assert!(!plan(&observed).disruptive, "another member is not Ready");
+    observed.etcd_pods[1].fact.ready_since = ready;
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-0"], "whatever the first PVC says");
 }
 
 #[test]
 fn a_member_that_does_not_work_restarts_for_its_file_system_without_waiting_for_others() {
-    let mut seen = changed("3Gi", "3Gi", "2Gi");
-    seen.claims[1].fact.file_system_pending = Some(seen.now);
-    seen.now += SignedDuration::from_mins(3);
-    for pod in &mut seen.etcd_pods {
+    let mut observed = changed("3Gi", "3Gi", "2Gi");
+    observed.claims[1].fact.file_system_pending = Some(observed.now);
+    observed.now += SignedDuration::from_mins(3);
+    for pod in &mut observed.etcd_pods {
         pod.fact.ready_since = None;
     }
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-1"]);
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-1"]);
 }
 
 #[test]
 fn the_stateful_set_gives_up_its_pvcs_and_is_recorded_before_it_is_deleted() {
-    let last = |seen: &Observed| {
-        let all = effects(&plan(seen));
+    let last = |observed: &Observed| {
+        let all = effects(&plan(observed));
         assert!(!all.contains(&"apply StatefulSet kmc-one-etcd".to_owned()), "{all:?}");
-        format!("{:?}", plan(seen).effects.last().unwrap())
+        format!("{:?}", plan(observed).effects.last().unwrap())
     };
-    let mut seen = changed("3Gi", "3Gi", "3Gi");
-    seen.etcd.as_mut().unwrap().fact.deletes_claims = true;
-    assert!(last(&seen).contains("Retain"));
-    seen.etcd.as_mut().unwrap().fact.deletes_claims = false;
-    assert!(last(&seen).contains("kmc-one-etcd-replaced"));
-    let mut seen = after(seen.clone(), &plan(&seen));
-    assert!(!plan(&seen).disruptive, "the status does not have the digest yet");
-    seen.status = plan(&seen).status.unwrap();
-    assert!(last(&seen).starts_with("Orphan") && plan(&seen).disruptive);
+    let mut observed = changed("3Gi", "3Gi", "3Gi");
+    observed.etcd.as_mut().unwrap().fact.deletes_claims = true;
+    assert!(last(&observed).contains("Retain"));
+    observed.etcd.as_mut().unwrap().fact.deletes_claims = false;
+    assert!(last(&observed).contains("kmc-one-etcd-replaced"));
+    let mut observed = after(observed.clone(), &plan(&observed));
+    assert!(!plan(&observed).disruptive, "the status does not have the digest yet");
+    observed.status = plan(&observed).status.unwrap();
+    assert!(last(&observed).starts_with("Orphan") && plan(&observed).disruptive);
 
-    seen.etcd.as_mut().unwrap().deleting = true;
-    assert!(!last(&seen).contains("replaced") && !plan(&seen).disruptive, "the record stays");
-    assert_eq!(plan(&seen).status.unwrap().volume_resize, seen.status.volume_resize);
+    observed.etcd.as_mut().unwrap().deleting = true;
+    assert!(!last(&observed).contains("replaced") && !plan(&observed).disruptive, "the record stays");
+    assert_eq!(plan(&observed).status.unwrap().volume_resize, observed.status.volume_resize);
 
-    let mut lagging = seen.clone();
+    let mut lagging = observed.clone();
     (lagging.etcd, lagging.former) = (None, vec!["Pod kmc-one-etcd-0".into()]);
-    assert_eq!(plan(&lagging).status.unwrap().volume_resize, seen.status.volume_resize);
+    assert_eq!(plan(&lagging).status.unwrap().volume_resize, observed.status.volume_resize);
     let mut reverted = changed("2Gi", "3Gi", "3Gi");
-    reverted.secrets.clone_from(&seen.secrets);
+    reverted.secrets.clone_from(&observed.secrets);
     assert!(plan(&reverted).disruptive, "the cache may not know yet that the StatefulSet is gone");
 
-    (seen.deleting, seen.control_plane, seen.etcd) = (true, None, None);
-    assert!(plan(&seen).disruptive);
-    seen.secrets.last_mut().unwrap().controller = None;
-    assert_eq!(deletion(&seen), Deletion::Orphan, "only the record shows --cascade=orphan");
-    seen.status.volume_resize = None;
-    assert_eq!(deletion(&seen), Deletion::RemoveFinalizer, "anybody may have written this one");
+    (observed.deleting, observed.control_plane, observed.etcd) = (true, None, None);
+    assert!(plan(&observed).disruptive);
+    observed.secrets.last_mut().unwrap().controller = None;
+    assert_eq!(deletion(&observed), Deletion::Orphan, "only the record shows --cascade=orphan");
+    observed.status.volume_resize = None;
+    assert_eq!(deletion(&observed), Deletion::RemoveFinalizer, "anybody may have written this one");
 }
 
 #[test]
 fn pods_that_are_between_two_stateful_sets_are_deleted_with_the_cluster() {
-    let mut seen = super::kept_cas::with_copy(settled(&spec("2Gi")));
-    (seen.deleting, seen.control_plane, seen.etcd) = (true, None, None);
-    seen.etcd_pods.truncate(1);
-    seen.etcd_pods[0].controller = None;
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-0", "RemoveFinalizer"]);
+    let mut observed = super::kept_cas::with_copy(settled(&spec("2Gi")));
+    (observed.deleting, observed.control_plane, observed.etcd) = (true, None, None);
+    observed.etcd_pods.truncate(1);
+    observed.etcd_pods[0].controller = None;
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-0", "RemoveFinalizer"]);
 }
 
 #[test]
@@ -144,27 +144,28 @@ fn volumes_do_not_shrink() {
 
 #[test]
 fn the_file_system_of_a_former_replica_is_not_waited_for() {
-    let mut seen = changed("3Gi", "3Gi", "3Gi");
-    let mut left = seen.claims[0].clone();
+    let mut observed = changed("3Gi", "3Gi", "3Gi");
+    let mut left = observed.claims[0].clone();
     left.name = "etcd-data-kmc-one-etcd-3".into();
-    (left.fact.capacity, left.fact.file_system_pending) = ("2Gi".into(), Some(seen.now));
-    seen.claims.push(left);
-    let stage = growth::of(&seen, &validation::wanted(&seen).unwrap())[0].stage();
+    (left.fact.capacity, left.fact.file_system_pending) = ("2Gi".into(), Some(observed.now));
+    observed.claims.push(left);
+    let stage = growth::of(&observed, &validation::wanted(&observed).unwrap())[0].stage();
     assert_eq!(stage, growth::Stage::ReplacingStatefulSet);
 }
 
 #[test]
 fn a_file_system_grows_although_the_quota_is_too_small_for_the_other_volumes() {
-    let mut seen = changed("3Gi", "2Gi", "2Gi");
-    (seen.claims[0].fact.requested, seen.claims[0].fact.file_system_pending) = ("3Gi".into(), Some(seen.now));
-    seen.refused_expansions.push(RefusedExpansion {
+    let mut observed = changed("3Gi", "2Gi", "2Gi");
+    (observed.claims[0].fact.requested, observed.claims[0].fact.file_system_pending) =
+        ("3Gi".into(), Some(observed.now));
+    observed.refused_expansions.push(RefusedExpansion {
         set: "kmc-one-etcd".into(),
         field: "spec.storage.etcd.persistence.size".into(),
         message: "quota".into(),
     });
-    assert_eq!(patched(&seen), 0);
-    seen.now += SignedDuration::from_mins(3);
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-0"]);
+    assert_eq!(patched(&observed), 0);
+    observed.now += SignedDuration::from_mins(3);
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-0"]);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{applied, effects, with_spec};
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::Object;
 use crate::cluster::model::hosting::{Hosting, Problem};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -16,21 +16,21 @@ use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, own_root_owner};
 
 /// With a root owner that has this uid in its label, and this annotation.
-fn elsewhere(mut seen: Observed, holder: Option<&str>, hosted_as: Option<&str>) -> Observed {
-    seen.hosting = Hosting::Reached;
-    seen.config_maps.extend(holder.map(|holder| Seen {
+fn elsewhere(mut observed: Observed, holder: Option<&str>, hosted_as: Option<&str>) -> Observed {
+    observed.hosting = Hosting::Reached;
+    observed.config_maps.extend(holder.map(|holder| Object {
         name: "one-root-owner".into(),
         uid: "root".into(),
         labels: [(CLUSTER_UID.into(), holder.into())].into(),
-        ..Seen::default()
+        ..Object::default()
     }));
-    seen.origin.annotations.extend(hosted_as.map(|uid| (HOSTED_AS.into(), uid.into())));
-    seen.origin.root_owner = own_root_owner(&seen);
-    seen
+    observed.origin.annotations.extend(hosted_as.map(|uid| (HOSTED_AS.into(), uid.into())));
+    observed.origin.root_owner = own_root_owner(&observed);
+    observed
 }
 
-fn deleted(seen: Observed) -> Observed {
-    Observed { deleting: true, deleted: Some(seen.now), ..seen }
+fn deleted(observed: Observed) -> Observed {
+    Observed { deleting: true, deleted: Some(observed.now), ..observed }
 }
 
 #[test]
@@ -49,10 +49,10 @@ fn h50_the_root_owner_is_claimed_before_anything_else_wherever_that_was_interrup
 
 #[test]
 fn h50_the_control_plane_of_another_cluster_is_neither_written_nor_deleted() {
-    let seen = elsewhere(settled(SQLITE), Some("successor"), Some("uid-1"));
-    assert!(effects(&plan(&seen)).is_empty());
-    assert!(condition(&plan(&seen), "Reconciled").message.contains("owned by another"));
-    assert_eq!(effects(&plan(&deleted(seen))), ["RemoveFinalizer"]);
+    let observed = elsewhere(settled(SQLITE), Some("successor"), Some("uid-1"));
+    assert!(effects(&plan(&observed)).is_empty());
+    assert!(condition(&plan(&observed), "Reconciled").message.contains("owned by another"));
+    assert_eq!(effects(&plan(&deleted(observed))), ["RemoveFinalizer"]);
 }
 
 #[test]
@@ -64,29 +64,34 @@ fn h50_a_kubeconfig_of_another_hosting_cluster_creates_no_second_control_plane()
 
 #[test]
 fn h57_a_deletion_waits_for_fifteen_minutes_of_an_outage() {
-    let mut seen = deleted(with_spec(SQLITE));
-    seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    let mut observed = deleted(with_spec(SQLITE));
+    observed.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
     // The manager was away.
-    seen.now += SignedDuration::from_hours(1);
-    let waiting = plan(&seen);
+    observed.now += SignedDuration::from_hours(1);
+    let waiting = plan(&observed);
     assert_eq!(condition(&waiting, "Deleting").reason, "WaitingForHostingCluster");
-    seen.status.conditions =
-        serde_json::from_value(reconcile::stored_conditions(&waiting.conditions, &json!({}), None, seen.now))
-            .unwrap();
-    seen.now += SignedDuration::from_mins(14);
-    assert!(effects(&plan(&seen)).is_empty());
+    observed.status.conditions = serde_json::from_value(reconcile::stored_conditions(
+        &waiting.conditions,
+        &json!({}),
+        None,
+        observed.now,
+    ))
+    .unwrap();
+    observed.now += SignedDuration::from_mins(14);
+    assert!(effects(&plan(&observed)).is_empty());
     let ends: [fn(&mut Observed); 3] = [
-        |seen| seen.now += SignedDuration::from_mins(1),
-        |seen| seen.hosting = Hosting::Unusable(Problem::Missing, String::new()),
-        |seen| {
-            seen.origin.annotations = [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into();
+        |observed| observed.now += SignedDuration::from_mins(1),
+        |observed| observed.hosting = Hosting::Unusable(Problem::Missing, String::new()),
+        |observed| {
+            observed.origin.annotations =
+                [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into();
         },
     ];
     for end in ends {
-        let mut seen = seen.clone();
-        end(&mut seen);
-        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"]);
-        assert_eq!(plan(&seen).events[0].reason, "HostingClusterAbandoned");
+        let mut observed = observed.clone();
+        end(&mut observed);
+        assert_eq!(effects(&plan(&observed)), ["RemoveFinalizer"]);
+        assert_eq!(plan(&observed).events[0].reason, "HostingClusterAbandoned");
     }
 }
 
@@ -101,43 +106,43 @@ fn h50_a_cluster_that_was_moved_takes_over_and_a_copy_does_not() {
 
 #[test]
 fn h56_an_orphaning_deletion_leaves_everything_there_also_after_a_move() {
-    let mut seen = elsewhere(deleted(settled(SQLITE)), Some("uid-1"), Some("uid-1"));
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);
-    let record = seen.secrets.iter_mut().find(|secret| secret.name.ends_with("accepted-spec")).unwrap();
+    let mut observed = elsewhere(deleted(settled(SQLITE)), Some("uid-1"), Some("uid-1"));
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one"]);
+    let record = observed.secrets.iter_mut().find(|secret| secret.name.ends_with("accepted-spec")).unwrap();
     (record.controller, record.labels) = (None, [(CLUSTER_UID.into(), "former".into())].into());
-    assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"]);
+    assert_eq!(effects(&plan(&observed)), ["RemoveFinalizer"]);
 }
 
 #[test]
 fn h60_a_namespace_that_is_created_by_a_grant_has_no_privileged_pods() {
-    let mut seen = with_spec("remoteHostCluster: {kubeconfigRef: {name: a, namespace: platform}}");
-    seen.hosting = Hosting::WithoutNamespace;
-    assert!(effects(&plan(&seen))[1].contains("baseline"));
+    let mut observed = with_spec("remoteHostCluster: {kubeconfigRef: {name: a, namespace: platform}}");
+    observed.hosting = Hosting::WithoutNamespace;
+    assert!(effects(&plan(&observed))[1].contains("baseline"));
 }
 
 /// A Cluster with this spec and without a status that takes over from the one that was observed.
 fn successor(former: &Observed, spec: &str) -> Observed {
-    let mut seen =
+    let mut observed =
         Observed { status: HostedClusterStatus::default(), spec: with_spec(spec).spec, ..former.clone() };
-    seen.origin.annotations.insert(TAKE_OVER.into(), "former".into());
-    seen = elsewhere(seen, Some("former"), None);
-    let root = seen.config_maps.last_mut().unwrap();
+    observed.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    observed = elsewhere(observed, Some("former"), None);
+    let root = observed.config_maps.last_mut().unwrap();
     root.annotations.insert(handover::ANNOTATION.into(), handover::text(former).unwrap());
-    handover::inherit(&mut seen);
-    seen
+    handover::inherit(&mut observed);
+    observed
 }
 
-fn with_status(mut seen: Observed) -> Observed {
-    seen.status = plan(&seen).status.unwrap();
-    seen
+fn with_status(mut observed: Observed) -> Observed {
+    observed.status = plan(&observed).status.unwrap();
+    observed
 }
 
 #[test]
 fn h50_the_annotation_for_a_take_over_counts_once() {
-    let mut seen = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
-    seen.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    let mut observed = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
+    observed.origin.annotations.insert(TAKE_OVER.into(), "former".into());
     let removes = |effect: &Effect<_>| matches!(effect, Effect::Patch { patch, .. } if patch["metadata"]["annotations"].get(TAKE_OVER) == Some(&json!(null)));
-    assert!(plan(&seen).effects.iter().any(removes));
+    assert!(plan(&observed).effects.iter().any(removes));
 }
 
 #[test]
@@ -164,12 +169,13 @@ fn h27_a_successor_of_a_cluster_without_pods_knows_its_version() {
 
 #[test]
 fn h48_an_outage_keeps_the_conditions_that_cannot_be_observed() {
-    let mut seen = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
-    let before = plan(&seen).conditions;
-    seen.status.conditions =
-        serde_json::from_value(reconcile::stored_conditions(&before, &json!({}), None, seen.now)).unwrap();
-    seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
-    let during = plan(&seen);
+    let mut observed = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
+    let before = plan(&observed).conditions;
+    observed.status.conditions =
+        serde_json::from_value(reconcile::stored_conditions(&before, &json!({}), None, observed.now))
+            .unwrap();
+    observed.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    let during = plan(&observed);
     assert_eq!(during.conditions.len(), before.len());
     assert_eq!(condition(&during, "ControlPlaneExposed").status, true.into());
 }
@@ -182,14 +188,14 @@ fn h57_a_deletion_there_says_how_it_can_be_ended() {
 
 #[test]
 fn h50_a_root_owner_without_our_label_is_taken_over_only_on_request() {
-    let mut seen = elsewhere(with_spec(SQLITE), Some(""), None);
-    seen.config_maps[0].labels.clear();
-    assert!(effects(&plan(&seen)).is_empty());
-    assert!(condition(&plan(&seen), "Reconciled").message.ends_with("take-over: root"));
-    assert_eq!(effects(&plan(&deleted(seen.clone()))), ["RemoveFinalizer"]);
+    let mut observed = elsewhere(with_spec(SQLITE), Some(""), None);
+    observed.config_maps[0].labels.clear();
+    assert!(effects(&plan(&observed)).is_empty());
+    assert!(condition(&plan(&observed), "Reconciled").message.ends_with("take-over: root"));
+    assert_eq!(effects(&plan(&deleted(observed.clone()))), ["RemoveFinalizer"]);
     // Its kubeconfig has been replaced by that of another hosting cluster.
-    seen.origin.annotations.insert(HOSTED_AS.into(), "uid-1".into());
-    assert!(effects(&plan(&seen)).is_empty());
-    seen.origin.annotations.insert(TAKE_OVER.into(), "root".into());
-    assert_eq!(effects(&plan(&seen))[1], "apply ConfigMap one-root-owner");
+    observed.origin.annotations.insert(HOSTED_AS.into(), "uid-1".into());
+    assert!(effects(&plan(&observed)).is_empty());
+    observed.origin.annotations.insert(TAKE_OVER.into(), "root".into());
+    assert_eq!(effects(&plan(&observed))[1], "apply ConfigMap one-root-owner");
 }

@@ -20,32 +20,32 @@ fn pinned(version: &str, digit: &str) -> String {
 }
 
 /// The image that the pods get with another spec.
-fn image_with(mut seen: Observed, spec: &str) -> String {
-    seen.spec = with_spec(spec).spec;
-    after(seen.clone(), &plan(&seen)).control_plane.unwrap().fact.image().unwrap()
+fn image_with(mut observed: Observed, spec: &str) -> String {
+    observed.spec = with_spec(spec).spec;
+    after(observed.clone(), &plan(&observed)).control_plane.unwrap().fact.image().unwrap()
 }
 
 #[test]
 fn the_version_is_read_from_the_tag_next_to_the_digest() {
-    let seen = settled(&pinned("v1.36.3+k0s.2", "1"));
-    assert_eq!(seen.pods[0].fact.image, format!("host:5000/k0s:v1.36.3-k0s.2@{}", digest("1")));
-    assert_eq!(plan(&seen).status.unwrap().version.as_deref(), Some("v1.36.3+k0s.2"));
+    let observed = settled(&pinned("v1.36.3+k0s.2", "1"));
+    assert_eq!(observed.pods[0].fact.image, format!("host:5000/k0s:v1.36.3-k0s.2@{}", digest("1")));
+    assert_eq!(plan(&observed).status.unwrap().version.as_deref(), Some("v1.36.3+k0s.2"));
 }
 
 #[test]
 fn a_new_version_needs_a_new_digest_or_none() {
-    let mut seen = settled(&pinned("v1.36.3+k0s.2", "1"));
-    let running = seen.pods[0].fact.image.clone();
+    let mut observed = settled(&pinned("v1.36.3+k0s.2", "1"));
+    let running = observed.pods[0].fact.image.clone();
     for (spec, image) in [
         (pinned("v1.36.4+k0s.0", "1"), running),
         (pinned("v1.36.4+k0s.0", "2"), format!("host:5000/k0s:v1.36.4-k0s.0@{}", digest("2"))),
         (spec("v1.36.3+k0s.2", ""), "host:5000/k0s:v1.36.3-k0s.2".to_owned()),
         (spec("v1.36.4+k0s.0", ""), "host:5000/k0s:v1.36.4-k0s.0".to_owned()),
     ] {
-        assert_eq!(image_with(seen.clone(), &spec), image, "{spec}");
+        assert_eq!(image_with(observed.clone(), &spec), image, "{spec}");
     }
-    seen.spec = with_spec(&pinned("v1.36.4+k0s.0", "1")).spec;
-    let next = plan(&seen);
+    observed.spec = with_spec(&pinned("v1.36.4+k0s.0", "1")).spec;
+    let next = plan(&observed);
     let blocked = condition(&next, "ControlPlaneUpToDate");
     assert_eq!(blocked.reason, "UpgradeBlocked");
     assert!(blocked.message.contains("is that of version v1.36.3+k0s.2"), "{blocked:?}");
@@ -73,10 +73,11 @@ fn etcd_has_the_pull_secrets_of_the_control_plane_unless_it_has_its_own() {
         (with("{name: b}"), json!([{"name": "b"}])),
         (with(""), json!(null)),
     ] {
-        let mut seen = settled(ETCD);
-        seen.spec = with_spec(&format!("{ETCD}\n{}\nstorage: {{etcd: {{{etcd}}}}}", with("{name: a}"))).spec;
-        let seen = after(seen.clone(), &plan(&seen));
-        let secrets = [seen.control_plane, seen.etcd]
+        let mut observed = settled(ETCD);
+        observed.spec =
+            with_spec(&format!("{ETCD}\n{}\nstorage: {{etcd: {{{etcd}}}}}", with("{name: a}"))).spec;
+        let observed = after(observed.clone(), &plan(&observed));
+        let secrets = [observed.control_plane, observed.etcd]
             .map(|set| set.unwrap().fact.template()["spec"]["imagePullSecrets"].clone());
         assert_eq!(secrets, [json!([{"name": "a"}]), of_etcd]);
     }
@@ -93,12 +94,12 @@ fn only_a_writable_volume_is_mounted_where_the_configuration_is() {
 #[test]
 fn a_new_version_of_etcd_needs_a_new_digest_too() {
     let with = |tag, digit| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:{tag}@{}'}}}}", digest(digit));
-    let mut seen = settled(&with("v3.5.21", "1"));
+    let mut observed = settled(&with("v3.5.21", "1"));
     for (tag, digit, is_blocked) in
         [("v3.6.5", "1", true), ("v3.5.22", "1", true), ("v3.6.5", "2", false), ("3.5.21-0", "1", false)]
     {
-        seen.spec = with_spec(&with(tag, digit)).spec;
-        let message = condition(&plan(&seen), "ControlPlaneUpToDate").message.clone();
+        observed.spec = with_spec(&with(tag, digit)).spec;
+        let message = condition(&plan(&observed), "ControlPlaneUpToDate").message.clone();
         assert_eq!(message.contains("is that of version 3.5.21"), is_blocked, "{tag}: {message}");
     }
 }

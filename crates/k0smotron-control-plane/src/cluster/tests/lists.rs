@@ -2,7 +2,7 @@
 
 use super::settled::{condition, settled};
 use super::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
-use crate::cluster::model::facts::{Seen, config_secret};
+use crate::cluster::model::facts::{Object, config_secret};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::{Credentials, Source};
 use crate::cluster::objects::template::RENDERED;
@@ -14,8 +14,8 @@ const SQL: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSour
 const NATS: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}";
 
 /// The flag in the configuration of the chosen template.
-fn flag(seen: &Observed) -> Option<String> {
-    let situation = Situation::of(seen).unwrap();
+fn flag(observed: &Observed) -> Option<String> {
+    let situation = Situation::of(observed).unwrap();
     let discovered = situation.discovered().unwrap();
     assert_eq!(situation.config_name(&discovered).ok(), situation.config_secret);
     let config = config::config(&situation.wanted, &discovered, None).unwrap();
@@ -40,31 +40,31 @@ fn h150_the_watch_cache_is_off_wherever_a_second_api_server_can_run_on_kine() {
 
 /// As a release has left it that did not set the flag.
 fn with_the_cache(spec: &str) -> Observed {
-    let mut seen = settled(spec);
-    let mut situation = Situation::of(&seen).unwrap();
+    let mut observed = settled(spec);
+    let mut situation = Situation::of(&observed).unwrap();
     situation.wanted.without_watch_cache = false;
     let discovered = situation.discovered().unwrap();
     let name = situation.config_name(&discovered).unwrap();
     let template = control_plane::template(&situation.wanted, &discovered, &name);
-    let set = seen.control_plane.as_mut().unwrap();
+    let set = observed.control_plane.as_mut().unwrap();
     let present = config_secret(&set.fact.template()["spec"]).unwrap();
     assert_ne!(name, present);
     (set.fact.template, set.fact.update_revision) = (template.to_string(), k0s::digest(&template));
     set.annotations.insert(RENDERED.into(), k0s::digest(&template));
-    seen.secrets.iter_mut().find(|it| it.name == present).unwrap().name = name;
-    running(seen)
+    observed.secrets.iter_mut().find(|it| it.name == present).unwrap().name = name;
+    running(observed)
 }
 
 #[test]
 fn h150_a_running_cluster_gets_the_flag_with_its_next_rollout() {
     for spec in [SQL, NATS] {
-        let seen = with_the_cache(spec);
-        assert_eq!((plan(&seen).step, flag(&seen)), ("Settled", None));
+        let observed = with_the_cache(spec);
+        assert_eq!((plan(&observed).step, flag(&observed)), ("Settled", None));
         assert_eq!(
-            reconciled(seen.clone()).control_plane.unwrap().fact,
-            seen.control_plane.clone().unwrap().fact
+            reconciled(observed.clone()).control_plane.unwrap().fact,
+            observed.control_plane.clone().unwrap().fact
         );
-        let next = changed(seen, &format!("{spec}\ncontrolPlaneFlags: [--debug]"));
+        let next = changed(observed, &format!("{spec}\ncontrolPlaneFlags: [--debug]"));
         assert_eq!(flag(&next).as_deref(), Some("false"));
     }
 }
@@ -75,7 +75,7 @@ fn h151_only_a_new_cluster_is_refused_several_replicas_on_nats() {
         source: Source::of(Some(&Credentials::DataSource(source.into()))),
         ..with_spec(&format!("{SQL}\nreplicas: {replicas}"))
     };
-    let kept = vec![Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() }];
+    let kept = vec![Object { name: "nats-data-kmc-one-0".into(), ..Object::default() }];
     let cases = vec![
         (with_spec(NATS), true),
         (on("nats://a?noEmbed", 2), true),
@@ -85,8 +85,8 @@ fn h151_only_a_new_cluster_is_refused_several_replicas_on_nats() {
         (settled(NATS), false),
         (Observed { claims: kept, ..with_spec(NATS) }, false),
     ];
-    for (case, (seen, is_refused)) in cases.into_iter().enumerate() {
-        let plan = plan(&seen);
+    for (case, (observed, is_refused)) in cases.into_iter().enumerate() {
+        let plan = plan(&observed);
         let message = &condition(&plan, "Reconciled").message;
         assert_eq!(message.contains("must be 1 for a new cluster on NATS"), is_refused, "{case}: {message}");
         assert!(!is_refused || effects(&plan).is_empty());

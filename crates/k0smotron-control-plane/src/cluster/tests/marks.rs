@@ -6,7 +6,7 @@ use api::records::{ALLOW_DOWNGRADE, DATA_MARK};
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{applied, changed, effects, exposed, named, reconciled, running, with_keys, with_spec};
-use crate::cluster::model::facts::{ConfigMapFact, Seen};
+use crate::cluster::model::facts::{ConfigMapFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 
@@ -17,14 +17,14 @@ const SQLITE: &str = "storage: {type: kine}\npersistence: {type: pvc, persistent
 
 /// A new cluster with this spec, on the PVCs of that one.
 fn namesake(former: &Observed, spec: &str) -> Observed {
-    let mut seen = Observed { claims: former.claims.clone(), ..with_spec(spec) };
-    seen.origin.uid = "uid-2".into();
-    seen.origin.annotations.insert(REUSE.into(), "true".into());
-    seen
+    let mut observed = Observed { claims: former.claims.clone(), ..with_spec(spec) };
+    observed.origin.uid = "uid-2".into();
+    observed.origin.annotations.insert(REUSE.into(), "true".into());
+    observed
 }
 
-fn refusal(seen: &Observed) -> Option<String> {
-    let plan = plan(seen);
+fn refusal(observed: &Observed) -> Option<String> {
+    let plan = plan(observed);
     let found = condition(&plan, "Reconciled");
     let is_refused = found.reason == "VolumesOfFormerCluster";
     assert_eq!(effects(&plan).is_empty(), is_refused, "{}", found.message);
@@ -58,36 +58,38 @@ fn h166_reused_pvcs_are_refused_with_versions_or_a_network_that_their_data_does_
 
 #[test]
 fn h166_the_mark_follows_an_upgrade_when_the_new_version_has_served() {
-    let mut seen = settled("version: v1.35.7");
-    assert!(!effects(&plan(&seen)).iter().any(|it| it.contains(DATA_MARK)));
-    seen = changed(seen, "version: v1.36.3");
-    assert_eq!(refusal(&namesake(&seen, "version: v1.35.7")), None);
-    seen = reconciled(running(seen));
-    assert!(refusal(&namesake(&seen, "version: v1.35.7")).is_some());
+    let mut observed = settled("version: v1.35.7");
+    assert!(!effects(&plan(&observed)).iter().any(|it| it.contains(DATA_MARK)));
+    observed = changed(observed, "version: v1.36.3");
+    assert_eq!(refusal(&namesake(&observed, "version: v1.35.7")), None);
+    observed = reconciled(running(observed));
+    assert!(refusal(&namesake(&observed, "version: v1.35.7")).is_some());
 }
 
 /// What the pods of a cluster expect.
-fn expected(seen: &Observed) -> String {
-    applied(seen, MAP)["data"]["k0smotron-owner"].as_str().unwrap().to_owned()
+fn expected(observed: &Observed) -> String {
+    applied(observed, MAP)["data"]["k0smotron-owner"].as_str().unwrap().to_owned()
 }
 
 #[test]
 fn h167_the_id_stays_with_the_pvcs_and_with_the_config_map() {
-    let mut seen = settled(ETCD);
-    assert_eq!(expected(&seen), "uid-1 ns/one\n");
-    assert_eq!(expected(&exposed(with_keys(namesake(&seen, ETCD)))), "uid-1 ns/one any\n");
+    let mut observed = settled(ETCD);
+    assert_eq!(expected(&observed), "uid-1 ns/one\n");
+    assert_eq!(expected(&exposed(with_keys(namesake(&observed, ETCD)))), "uid-1 ns/one any\n");
 
-    let mark =
-        applied(&seen, MAP)["metadata"]["annotations"][DATA_MARK].as_str().unwrap().replace("uid-1", "first");
-    let map = named(&seen, MAP.1, ConfigMapFact::default());
-    seen.config_maps.push(Seen { annotations: [(DATA_MARK.into(), mark)].into(), ..map });
-    assert_eq!(expected(&seen), "first ns/one\n");
+    let mark = applied(&observed, MAP)["metadata"]["annotations"][DATA_MARK]
+        .as_str()
+        .unwrap()
+        .replace("uid-1", "first");
+    let map = named(&observed, MAP.1, ConfigMapFact::default());
+    observed.config_maps.push(Object { annotations: [(DATA_MARK.into(), mark)].into(), ..map });
+    assert_eq!(expected(&observed), "first ns/one\n");
 }
 
 /// Runs the check in the pod template of a cluster with this spec. Returns its error, and the file on the volume afterwards.
 fn start(spec: &str, expected: &str, found: &str, has_data: bool) -> (String, String) {
-    let seen = reconciled(exposed(with_keys(with_spec(spec))));
-    let template = seen.sets().next().unwrap().fact.template();
+    let observed = reconciled(exposed(with_keys(with_spec(spec))));
+    let template = observed.sets().next().unwrap().fact.template();
     let container = &template["spec"]["containers"][0];
     let script = container["command"][2].as_str().or(container["args"][2].as_str()).unwrap();
     let (paths, rest) = script[script.find("expected=").unwrap()..].split_once('\n').unwrap();
@@ -136,15 +138,15 @@ fn h167_a_pod_does_not_start_on_the_data_of_another_cluster() {
 
 #[test]
 fn h167_the_refusal_is_reported_and_no_template_is_rolled_back_for_it() {
-    let mut seen =
+    let mut observed =
         running(changed(settled(ETCD), &format!("{ETCD}\nstorage: {{etcd: {{args: [--log-level=warn]}}}}")));
-    for Seen { fact, .. } in &mut seen.etcd_pods {
+    for Object { fact, .. } in &mut observed.etcd_pods {
         (fact.ready_since, fact.running_since) = (None, None);
         fact.problem = Some("Error (exit code 65): Error: the volume has the data of another cluster".into());
     }
-    seen.status.version = Some("v1.36.3+k0s.2".into());
-    assert!(condition(&plan(&seen), "EtcdHealthy").message.contains("the data of another cluster"));
-    assert!(reconciled(seen).etcd.unwrap().fact.template.contains("--log-level=warn"));
+    observed.status.version = Some("v1.36.3+k0s.2".into());
+    assert!(condition(&plan(&observed), "EtcdHealthy").message.contains("the data of another cluster"));
+    assert!(reconciled(observed).etcd.unwrap().fact.template.contains("--log-level=warn"));
 }
 
 /// As a release has stored it. The sample is never edited.

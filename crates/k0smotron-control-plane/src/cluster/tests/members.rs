@@ -20,9 +20,10 @@ fn minutes(now: Timestamp, number: i64) -> Timestamp {
 }
 
 /// The answer of etcd, if it is asked: the ordinals of its members, and of those that never started.
-fn asked(mut seen: Observed, members: &[u32], never_started: &[u32]) -> Observed {
-    let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap();
-    let asks = Membership::of(&seen, &wanted).needs_member_list();
+fn asked(mut observed: Observed, members: &[u32], never_started: &[u32]) -> Observed {
+    let wanted =
+        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap();
+    let asks = Membership::of(&observed, &wanted).needs_member_list();
     let member = |n: &u32| Member {
         name: format!("kmc-one-etcd-{n}"),
         id: format!("a{n}"),
@@ -31,8 +32,8 @@ fn asked(mut seen: Observed, members: &[u32], never_started: &[u32]) -> Observed
         learner: false,
     };
     let live = MemberList { cluster: "c".into(), members: members.iter().map(member).collect() };
-    seen.members = asks.then_some(Reach::Yes(live));
-    seen
+    observed.members = asks.then_some(Reach::Yes(live));
+    observed
 }
 
 /// The data of the ConfigMap with the record and with the files that tell members how to start.
@@ -54,20 +55,20 @@ fn without_a_node_for_the_third() -> Observed {
     let first = plan(&new);
     let second = after(new, &first);
     let next = plan(&second);
-    let mut seen = running(after(second, &next));
-    let third = &mut seen.etcd_pods[2];
+    let mut observed = running(after(second, &next));
+    let third = &mut observed.etcd_pods[2];
     (third.fact.ready_since, third.fact.running_since, third.fact.ip) = (None, None, None);
     third.fact.problem = Some("0/2 nodes are available: 2 Insufficient memory.".into());
-    seen.now = minutes(seen.now, 2);
-    seen
+    observed.now = minutes(observed.now, 2);
+    observed
 }
 
 /// H-30: once etcd is recorded as running, no member that has started can start as new again. So this must not wait for
 /// a member without a node.
 #[test]
 fn etcd_is_recorded_as_running_although_an_initial_member_has_no_node_and_may_start_later() {
-    let seen = without_a_node_for_the_third();
-    let running = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
+    let observed = without_a_node_for_the_third();
+    let running = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
     let data = members_file(&running);
     let record: Value = serde_json::from_str(data["members.json"].as_str().unwrap()).unwrap();
     assert_eq!(record["phase"], "Running");
@@ -75,48 +76,48 @@ fn etcd_is_recorded_as_running_although_an_initial_member_has_no_node_and_may_st
     assert!(data.get("kmc-one-etcd-0").is_none() && data.get("kmc-one-etcd-1").is_none(), "{data}");
 
     // It gets a node and starts, so no member needs a file any more.
-    let mut seen = after(seen, &running);
-    seen.etcd_pods[2].fact = seen.etcd_pods[1].fact.clone();
-    let data = members_file(&plan(&asked(seen, &[0, 1, 2], &[])));
+    let mut observed = after(observed, &running);
+    observed.etcd_pods[2].fact = observed.etcd_pods[1].fact.clone();
+    let data = members_file(&plan(&asked(observed, &[0, 1, 2], &[])));
     assert_eq!(data.as_object().unwrap().keys().collect::<Vec<_>>(), ["members.json"]);
 }
 
 #[test]
 fn etcd_shrinks_although_an_initial_member_never_got_a_node() {
-    let seen = without_a_node_for_the_third();
-    let running = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
-    let mut seen = after(seen, &running);
-    seen.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 1")).spec;
-    let shrinks = plan(&asked(seen, &[0, 1, 2], &[2]));
+    let observed = without_a_node_for_the_third();
+    let running = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
+    let mut observed = after(observed, &running);
+    observed.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 1")).spec;
+    let shrinks = plan(&asked(observed, &[0, 1, 2], &[2]));
     assert_eq!(effects(&shrinks), [r#"Remove("a2")"#]);
 }
 
 /// It does so also if the member was replaced before.
 #[test]
 fn the_command_in_the_condition_replaces_the_member_that_is_not_ready() {
-    let seen = without_a_node_for_the_third();
-    let running = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
-    let mut seen = after(seen, &running);
+    let observed = without_a_node_for_the_third();
+    let running = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
+    let mut observed = after(observed, &running);
     // A user has already asked for this before, with the name of the pod.
-    seen.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "kmc-one-etcd-2".into());
-    let map = seen.config_maps.iter_mut().find(|map| map.name == "kmc-one-etcd-members").unwrap();
+    observed.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "kmc-one-etcd-2".into());
+    let map = observed.config_maps.iter_mut().find(|map| map.name == "kmc-one-etcd-members").unwrap();
     let mut record: Value = serde_json::from_str(map.fact.members.as_deref().unwrap()).unwrap();
     record["replaced"] = json!("kmc-one-etcd-2");
     map.fact.members = Some(record.to_string());
 
-    let next = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
+    let next = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
     let message = &condition(&next, "EtcdHealthy").message;
     assert!(message.contains("2 Insufficient memory"), "{message}");
     let command = message.split("kubectl ").nth(1).unwrap();
     assert!(command.starts_with("annotate clusters.k0smotron.io -n ns one --overwrite "), "{command}");
     let (key, value) = command.split(' ').next_back().unwrap().split_once('=').unwrap();
-    seen.origin.annotations.insert(key.into(), value.into());
-    let former_request_forgotten = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
-    seen = after(seen, &former_request_forgotten);
-    let replaced = plan(&asked(seen.clone(), &[0, 1, 2], &[2]));
+    observed.origin.annotations.insert(key.into(), value.into());
+    let former_request_forgotten = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
+    observed = after(observed, &former_request_forgotten);
+    let replaced = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
     assert_eq!(effects(&replaced), [r#"Remove("a2")"#]);
     // Its volume may be the reason why there is no node for it, so the PVC is deleted, too.
-    let forgotten = plan(&asked(seen.clone(), &[0, 1], &[]));
+    let forgotten = plan(&asked(observed.clone(), &[0, 1], &[]));
     let record: Value =
         serde_json::from_str(members_file(&forgotten)["members.json"].as_str().unwrap()).unwrap();
     assert_eq!(record["retired"], json!(["uid-of-etcd-data-kmc-one-etcd-2"]));
@@ -130,16 +131,16 @@ fn joining(pod: impl Fn(&mut Observed)) -> Observed {
     let next = plan(&second);
     let alone = running(after(second, &next));
     let next = plan(&asked(alone.clone(), &[0], &[]));
-    let mut seen = after(alone, &next);
-    seen.spec = with_spec(ETCD).spec;
-    seen.etcd.as_mut().unwrap().fact.replicas = 2;
-    seen = running(seen);
-    seen.etcd_pods[1].fact.ready_since = None;
-    pod(&mut seen);
-    with_learner(seen)
+    let mut observed = after(alone, &next);
+    observed.spec = with_spec(ETCD).spec;
+    observed.etcd.as_mut().unwrap().fact.replicas = 2;
+    observed = running(observed);
+    observed.etcd_pods[1].fact.ready_since = None;
+    pod(&mut observed);
+    with_learner(observed)
 }
 
-fn with_learner(mut seen: Observed) -> Observed {
+fn with_learner(mut observed: Observed) -> Observed {
     let voter = Member {
         name: "kmc-one-etcd-0".into(),
         id: "a0".into(),
@@ -149,44 +150,44 @@ fn with_learner(mut seen: Observed) -> Observed {
     };
     let learner =
         Member { name: "kmc-one-etcd-1".into(), id: "a1".into(), learner: true, ..Member::default() };
-    seen.members = Some(Reach::Yes(MemberList { cluster: "c".into(), members: vec![voter, learner] }));
-    seen
+    observed.members = Some(Reach::Yes(MemberList { cluster: "c".into(), members: vec![voter, learner] }));
+    observed
 }
 
 /// The two times cannot be compared, because those of Kubernetes have no fractions of seconds.
 #[test]
 fn the_pod_of_a_learner_is_not_deleted_if_it_was_created_after_the_record() {
-    let record = |seen: Observed| {
-        let written = plan(&seen);
-        after(seen, &written)
+    let record = |observed: Observed| {
+        let written = plan(&observed);
+        after(observed, &written)
     };
     // The StatefulSet gets its second pod after the record: in the same second.
-    let mut seen = joining(|seen| drop(seen.etcd_pods.pop()));
-    seen.now = seen.now.checked_add(SignedDuration::from_millis(700)).unwrap();
-    let mut seen = running(record(seen));
-    seen.etcd_pods[1].fact.ready_since = None;
-    seen.etcd_pods[1].created = Timestamp::from_second(seen.now.as_second()).ok();
-    let next = plan(&with_learner(seen));
+    let mut observed = joining(|observed| drop(observed.etcd_pods.pop()));
+    observed.now = observed.now.checked_add(SignedDuration::from_millis(700)).unwrap();
+    let mut observed = running(record(observed));
+    observed.etcd_pods[1].fact.ready_since = None;
+    observed.etcd_pods[1].created = Timestamp::from_second(observed.now.as_second()).ok();
+    let next = plan(&with_learner(observed));
     assert!(!next.disruptive, "{:?}", effects(&next));
 
     // A pod that ran before might see its file only a minute later.
-    let mut seen = joining(|_| {});
-    for pod in &mut seen.etcd_pods {
-        pod.created = Timestamp::from_second(seen.now.as_second() - 60).ok();
+    let mut observed = joining(|_| {});
+    for pod in &mut observed.etcd_pods {
+        pod.created = Timestamp::from_second(observed.now.as_second() - 60).ok();
     }
-    let seen = record(seen);
-    assert_eq!(effects(&plan(&with_learner(seen))), ["delete Pod kmc-one-etcd-1"]);
+    let observed = record(observed);
+    assert_eq!(effects(&plan(&with_learner(observed))), ["delete Pod kmc-one-etcd-1"]);
 }
 
 #[test]
 fn a_learner_that_is_not_needed_any_more_is_removed_at_once() {
-    let seen = joining(|seen| seen.etcd_pods[1].fact.running_since = None);
-    let written = plan(&seen);
-    let mut seen = after(seen, &written);
-    let waiting = plan(&with_learner(seen.clone()));
+    let observed = joining(|observed| observed.etcd_pods[1].fact.running_since = None);
+    let written = plan(&observed);
+    let mut observed = after(observed, &written);
+    let waiting = plan(&with_learner(observed.clone()));
     assert_eq!(waiting.message, "waiting for pod kmc-one-etcd-1 to start");
-    seen.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 1")).spec;
-    assert_eq!(effects(&plan(&with_learner(seen))), [r#"Remove("a1")"#]);
+    observed.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 1")).spec;
+    assert_eq!(effects(&plan(&with_learner(observed))), [r#"Remove("a1")"#]);
 }
 
 /// `etcdutl snapshot restore` gives the members new ids, so the recorded ones seem to have been removed.
@@ -195,14 +196,14 @@ fn h_31_pvcs_into_which_a_backup_was_restored_are_not_deleted() {
     let mut restored = three_members();
     restored.cluster = "restored".into();
     restored.members.iter_mut().for_each(|member| member.id.push('f'));
-    let mut seen = settled(ETCD);
-    seen.etcd_pods[2].fact.ready_since = None;
+    let mut observed = settled(ETCD);
+    observed.etcd_pods[2].fact.ready_since = None;
     for _ in 0..3 {
-        seen.members = Some(Reach::Yes(restored.clone()));
-        let next = plan(&seen);
+        observed.members = Some(Reach::Yes(restored.clone()));
+        let next = plan(&observed);
         assert!(!next.disruptive, "{:?}", effects(&next));
         assert!(members_file(&next)["members.json"].as_str().unwrap().contains(r#""id":"2f""#));
-        seen = after(seen, &next);
+        observed = after(observed, &next);
     }
 }
 
@@ -212,45 +213,45 @@ fn h_31_pvcs_into_which_a_backup_was_restored_are_not_deleted() {
 fn h_31_pvcs_of_members_that_have_all_vanished_stay_until_a_user_deletes_them() {
     for cluster in ["restored", "c"] {
         let alone = MemberList { cluster: cluster.into(), members: three_members().members[..1].to_vec() };
-        let mut seen = settled(ETCD);
-        seen.etcd_pods[1].fact.ready_since = None;
-        seen.members = Some(Reach::Yes(alone));
+        let mut observed = settled(ETCD);
+        observed.etcd_pods[1].fact.ready_since = None;
+        observed.members = Some(Reach::Yes(alone));
         for ordinal in [1, 2] {
-            let waits = plan(&seen);
+            let waits = plan(&observed);
             assert_eq!(waits.step, "MembershipUnknown");
             let message = &condition(&waits, "EtcdHealthy").message;
-            assert!(message.contains(&seen.claims[ordinal].name), "{message}");
-            seen.claims[ordinal].deleting = true;
+            assert!(message.contains(&observed.claims[ordinal].name), "{message}");
+            observed.claims[ordinal].deleting = true;
         }
-        assert_eq!(plan(&seen).message, "recording the members of etcd");
+        assert_eq!(plan(&observed).message, "recording the members of etcd");
     }
 }
 
 #[test]
 fn h_31_pvcs_of_vanished_members_stay_also_if_the_record_does_not_know_them() {
-    let mut seen = settled(ETCD);
+    let mut observed = settled(ETCD);
     let alone = MemberList { cluster: "c".into(), members: three_members().members[..1].to_vec() };
-    seen.members = Some(Reach::Yes(alone));
-    let map = seen.config_maps.iter().position(|map| map.name == "kmc-one-etcd-members").unwrap();
-    let mut record = Record::parse(seen.config_maps[map].fact.members.as_deref().unwrap()).unwrap();
+    observed.members = Some(Reach::Yes(alone));
+    let map = observed.config_maps.iter().position(|map| map.name == "kmc-one-etcd-members").unwrap();
+    let mut record = Record::parse(observed.config_maps[map].fact.members.as_deref().unwrap()).unwrap();
     record.members.iter_mut().for_each(|member| member.claim.clear());
-    seen.config_maps[map].fact.members = Some(record.text());
-    assert_eq!(plan(&seen).step, "MembershipUnknown");
+    observed.config_maps[map].fact.members = Some(record.text());
+    assert_eq!(plan(&observed).step, "MembershipUnknown");
 }
 
 /// H-36.
 #[test]
 fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_deleted_nor_used() {
     for label in [Some("another-cluster"), None] {
-        let mut seen = settled(ETCD);
-        let mut stranger = seen.claims[0].clone();
+        let mut observed = settled(ETCD);
+        let mut stranger = observed.claims[0].clone();
         (stranger.name, stranger.uid) = ("etcd-data-kmc-one-etcd-3".into(), "stranger".into());
         stranger.labels =
             label.into_iter().map(|uid| ("k0smotron.io/cluster-uid".into(), uid.into())).collect();
-        seen.claims.push(stranger);
-        seen.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 5")).spec;
-        seen.members = Some(Reach::Yes(three_members()));
-        let next = plan(&seen);
+        observed.claims.push(stranger);
+        observed.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 5")).spec;
+        observed.members = Some(Reach::Yes(three_members()));
+        let next = plan(&observed);
         assert!(effects(&next).iter().all(|it| !it.contains("etcd-3")), "{:?}", effects(&next));
         let message = &condition(&next, "EtcdHealthy").message;
         assert!(message.contains("PVC etcd-data-kmc-one-etcd-3"), "{message}");
@@ -259,17 +260,17 @@ fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_delete
 
 #[test]
 fn h98_beside_a_deleted_pvc_a_member_that_is_not_ready_is_replaced_only_once_its_own_pvc_is_deleted() {
-    let mut seen = settled(ETCD);
-    seen.members = Some(Reach::Yes(three_members()));
-    seen.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "1".into());
-    seen.etcd_pods[1].fact.ready_since = None;
-    assert_eq!(effects(&plan(&seen)), [r#"Remove("1")"#]);
+    let mut observed = settled(ETCD);
+    observed.members = Some(Reach::Yes(three_members()));
+    observed.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "1".into());
+    observed.etcd_pods[1].fact.ready_since = None;
+    assert_eq!(effects(&plan(&observed)), [r#"Remove("1")"#]);
 
-    seen.claims[0].deleting = true;
-    let waits = plan(&seen);
+    observed.claims[0].deleting = true;
+    let waits = plan(&observed);
     let message = &condition(&waits, "EtcdHealthy").message;
     assert!(!waits.disruptive && message.ends_with("kmc-one-etcd-1 is corrupt, delete its PVC"), "{message}");
 
-    seen.claims[1].deleting = true;
-    assert_eq!(effects(&plan(&seen)), [r#"Remove("1")"#]);
+    observed.claims[1].deleting = true;
+    assert_eq!(effects(&plan(&observed)), [r#"Remove("1")"#]);
 }

@@ -13,8 +13,8 @@ const SQL: &str = "storage: {type: kine, kine: {dataSourceSecretName: db}}";
 
 /// `spec` in the file that k0s reads.
 fn file(spec: &str, source: &str) -> Value {
-    let seen = with_spec(spec);
-    let (wanted, source) = (validation::wanted(&seen).unwrap(), Credentials::DataSource(source.into()));
+    let observed = with_spec(spec);
+    let (wanted, source) = (validation::wanted(&observed).unwrap(), Credentials::DataSource(source.into()));
     let secret =
         sample::with_address(&wanted, |it| config::config_secret(&wanted, "a", it, Some(&source))).unwrap();
     serde_json::from_str::<Value>(secret.data["stringData"]["k0s.yaml"].as_str().unwrap()).unwrap()["spec"]
@@ -40,10 +40,10 @@ fn a_mistake_is_named_and_reaches_no_pod() {
         ("externalAddress: '*.a.test'", "spec.externalAddress"),
         ("externalAddress: a.test:6443", "spec.externalAddress"),
     ] {
-        let mut seen = settled(ETCD);
+        let mut observed = settled(ETCD);
         let new = with_spec(&format!("{ETCD}\n{spec}"));
-        (seen.spec, seen.errors) = (new.spec, new.errors);
-        let next = plan(&seen);
+        (observed.spec, observed.errors) = (new.spec, new.errors);
+        let next = plan(&observed);
         let message = &condition(&next, "Reconciled").message;
         assert!(message.contains(expected) && effects(&next).is_empty(), "{spec}: {message}");
     }
@@ -59,13 +59,13 @@ fn a_value_that_a_patch_corrects_is_no_mistake() {
 
 #[test]
 fn a_cluster_is_maintained_although_an_earlier_release_has_recorded_a_mistake() {
-    let mut seen = settled(ETCD);
-    let before = effects(&plan(&seen));
-    seen.spec = with_spec(&format!("{ETCD}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")).spec;
-    let (recorded, errors) = (seen.spec.clone(), validation::errors(&seen));
-    follow(&mut seen, recorded, errors);
-    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "InvalidSpec");
-    assert_eq!(effects(&plan(&seen)), before);
+    let mut observed = settled(ETCD);
+    let before = effects(&plan(&observed));
+    observed.spec = with_spec(&format!("{ETCD}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")).spec;
+    let (recorded, errors) = (observed.spec.clone(), validation::errors(&observed));
+    follow(&mut observed, recorded, errors);
+    assert_eq!(condition(&plan(&observed), "Reconciled").reason, "InvalidSpec");
+    assert_eq!(effects(&plan(&observed)), before);
 }
 
 #[test]

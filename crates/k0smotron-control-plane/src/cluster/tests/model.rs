@@ -308,8 +308,8 @@ impl World {
                 let name = Self::name(*ordinal);
                 let known =
                     self.record.iter().flat_map(|record| &record.members).find(|one| one.name == name);
-                let seen = known.is_none_or(|known| !known.claim.is_empty());
-                if others >= quorum(self.voters()) && seen {
+                let observed = known.is_none_or(|known| !known.claim.is_empty());
+                if others >= quorum(self.voters()) && observed {
                     self.volumes[usize::try_from(*ordinal).unwrap()] = None;
                 }
             }

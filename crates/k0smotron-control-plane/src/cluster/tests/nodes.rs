@@ -6,7 +6,7 @@ use workload::Reach;
 
 use super::settled::{ETCD, SQLITE, condition, later, settled, three_members};
 use super::world::{changed, effects, named, reconciled, running};
-use crate::cluster::model::facts::{NodeFact, Seen};
+use crate::cluster::model::facts::{NodeFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::Host;
 use crate::cluster::plan::plan;
@@ -14,57 +14,61 @@ use crate::cluster::rules::nodes::local_volumes::stranded_on;
 
 /// Each pod is on the node with its ordinal.
 fn spread(spec: &str) -> Observed {
-    let mut seen = settled(spec);
-    for pod in seen.pods.iter_mut().chain(&mut seen.etcd_pods) {
+    let mut observed = settled(spec);
+    for pod in observed.pods.iter_mut().chain(&mut observed.etcd_pods) {
         pod.fact.node = Some(format!("n{}", pod.ordinal().unwrap()));
     }
     for n in 0..3 {
-        seen.placement.hosts.insert(format!("n{n}"), Host::default());
+        observed.placement.hosts.insert(format!("n{n}"), Host::default());
     }
-    seen.placement.nodes = 3;
-    seen
+    observed.placement.nodes = 3;
+    observed
 }
 
-fn nodes() -> Vec<Seen<NodeFact>> {
+fn nodes() -> Vec<Object<NodeFact>> {
     let fact = |n| NodeFact {
         ready: true,
         schedulable: true,
         ipv4: Some(format!("192.0.2.{n}")),
         ..NodeFact::default()
     };
-    (0..3).map(|n| Seen { name: format!("n{n}"), fact: fact(n), ..Seen::default() }).collect()
+    (0..3).map(|n| Object { name: format!("n{n}"), fact: fact(n), ..Object::default() }).collect()
 }
 
-fn kill(mut seen: Observed, node: &str) -> Observed {
-    seen.placement.hosts.get_mut(node).unwrap().down_since = Some(seen.now);
-    seen.placement.down += 1;
-    for pod in
-        seen.pods.iter_mut().chain(&mut seen.etcd_pods).filter(|it| it.fact.node.as_deref() == Some(node))
+fn kill(mut observed: Observed, node: &str) -> Observed {
+    observed.placement.hosts.get_mut(node).unwrap().down_since = Some(observed.now);
+    observed.placement.down += 1;
+    for pod in observed
+        .pods
+        .iter_mut()
+        .chain(&mut observed.etcd_pods)
+        .filter(|it| it.fact.node.as_deref() == Some(node))
     {
-        (pod.fact.ready_since, pod.fact.unready_since) = (None, Some(seen.now));
+        (pod.fact.ready_since, pod.fact.unready_since) = (None, Some(observed.now));
     }
-    seen.members = Some(Reach::Yes(three_members()));
-    seen
+    observed.members = Some(Reach::Yes(three_members()));
+    observed
 }
 
-fn evict_first_member(seen: &mut Observed) {
-    (seen.etcd_pods[0].deleting, seen.etcd_pods[0].fact.ending) = (true, Some(("n0".into(), seen.now)));
+fn evict_first_member(observed: &mut Observed) {
+    (observed.etcd_pods[0].deleting, observed.etcd_pods[0].fact.ending) =
+        (true, Some(("n0".into(), observed.now)));
 }
 
 #[test]
 fn h96_after_an_outage_of_most_nodes_the_slower_ones_get_their_time_again() {
-    let mut seen = later(kill(spread(ETCD), "n0"), 600);
-    seen.placement.most_ready_since = Some(seen.now);
-    assert!(!plan(&seen).disruptive);
-    assert_eq!(plan(&later(seen, 30)).step, "ForcePod");
+    let mut observed = later(kill(spread(ETCD), "n0"), 600);
+    observed.placement.most_ready_since = Some(observed.now);
+    assert!(!plan(&observed).disruptive);
+    assert_eq!(plan(&later(observed, 30)).step, "ForcePod");
 }
 
 #[test]
 fn h96_a_controller_without_data_leaves_a_dead_node_after_half_a_minute() {
-    let seen = kill(spread(ETCD), "n0");
-    let waits = plan(&seen);
+    let observed = kill(spread(ETCD), "n0");
+    let waits = plan(&observed);
     assert!(!waits.disruptive && waits.next == reconcile::Next::In(std::time::Duration::from_secs(30)));
-    let forces = plan(&later(seen, 30));
+    let forces = plan(&later(observed, 30));
     assert_eq!(effects(&forces), [r#"ForcePod("kmc-one-0", "uid-of-kmc-one-0")"#]);
     assert!(forces.disruptive);
 }
@@ -72,9 +76,9 @@ fn h96_a_controller_without_data_leaves_a_dead_node_after_half_a_minute() {
 #[test]
 fn h96_a_pod_with_data_stays_even_if_it_is_outdated_and_the_spec_is_not_blamed() {
     for (spec, has_claim) in [(SQLITE, false), ("replicas: 3\nstorage: {type: nats}", true), (ETCD, true)] {
-        let mut seen = later(kill(spread(spec), "n0"), 3600);
-        (seen.pods[0].fact.has_claim, seen.pods[0].fact.revision) = (has_claim, "former".into());
-        let next = plan(&seen);
+        let mut observed = later(kill(spread(spec), "n0"), 3600);
+        (observed.pods[0].fact.has_claim, observed.pods[0].fact.revision) = (has_claim, "former".into());
+        let next = plan(&observed);
         assert!(!next.disruptive, "{spec}: {:?}", effects(&next));
         let remedy = if has_claim { "kubectl taint node n0" } else { "so bring it back" };
         assert!(condition(&next, "NodesAvailable").message.contains(remedy));
@@ -84,9 +88,9 @@ fn h96_a_pod_with_data_stays_even_if_it_is_outdated_and_the_spec_is_not_blamed()
 
 #[test]
 fn h96_no_pod_is_deleted_whose_successor_would_wait_for_a_dead_node() {
-    let mut seen = kill(spread(ETCD), "n0");
-    (seen.pods[1].fact.ready_since, seen.pods[1].fact.revision) = (None, "former".into());
-    assert!(!plan(&seen).disruptive);
+    let mut observed = kill(spread(ETCD), "n0");
+    (observed.pods[1].fact.ready_since, observed.pods[1].fact.revision) = (None, "former".into());
+    assert!(!plan(&observed).disruptive);
 }
 
 #[test]
@@ -97,29 +101,29 @@ fn h96_nothing_is_forced_while_most_nodes_are_down() {
 
 #[test]
 fn h96_a_member_on_a_dead_node_blocks_no_repair_and_is_forced_only_after_its_removal() {
-    let mut seen = later(kill(spread(ETCD), "n0"), 400);
-    seen.pods.remove(0);
-    evict_first_member(&mut seen);
-    assert!(!plan(&seen).disruptive);
-    let mut broken = seen.clone();
+    let mut observed = later(kill(spread(ETCD), "n0"), 400);
+    observed.pods.remove(0);
+    evict_first_member(&mut observed);
+    assert!(!plan(&observed).disruptive);
+    let mut broken = observed.clone();
     (broken.etcd_pods[1].fact.ready_since, broken.etcd_pods[1].fact.revision) = (None, "former".into());
     assert_eq!(effects(&plan(&broken)), ["delete Pod kmc-one-etcd-1"]);
     let mut two = three_members();
     two.members.remove(0);
-    seen.members = Some(Reach::Yes(two));
-    assert!(effects(&plan(&reconciled(seen)))[0].starts_with("ForcePod(\"kmc-one-etcd-0"));
+    observed.members = Some(Reach::Yes(two));
+    assert!(effects(&plan(&reconciled(observed)))[0].starts_with("ForcePod(\"kmc-one-etcd-0"));
 }
 
 #[test]
 fn h97_only_a_volume_that_is_tied_to_a_missing_node_has_left() {
-    let (mut seen, mut nodes) = (spread(ETCD), nodes());
+    let (mut observed, mut nodes) = (spread(ETCD), nodes());
     nodes[1].labels.insert("kubernetes.io/hostname".into(), "short".into());
-    (nodes[0].fact.schedulable, nodes[2].fact.schedulable, seen.etcd_pods[0].fact.node) =
+    (nodes[0].fact.schedulable, nodes[2].fact.schedulable, observed.etcd_pods[0].fact.node) =
         (false, false, None);
     let has_left = |key: &str, values: Value| {
         let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": values}]});
         let volume = json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}});
-        stranded_on(&seen, &serde_json::from_value(volume).unwrap(), &nodes).is_some()
+        stranded_on(&observed, &serde_json::from_value(volume).unwrap(), &nodes).is_some()
     };
     assert!(
         has_left("kubernetes.io/hostname", json!(["gone"]))
@@ -134,72 +138,72 @@ fn h97_only_a_volume_that_is_tied_to_a_missing_node_has_left() {
 
 #[test]
 fn h97_such_a_member_is_replaced_only_with_a_quorum() {
-    let mut seen = spread(ETCD);
-    seen.members = Some(Reach::Yes(three_members()));
-    seen.etcd_pods[0].fact.ready_since = None;
-    assert!(!plan(&seen).disruptive);
-    seen.placement.stranded_claims.insert("etcd-data-kmc-one-etcd-0".into(), "n0".into());
-    assert_eq!(effects(&plan(&seen)), [r#"Remove("0")"#]);
-    seen.etcd_pods[1].fact.ready_since = None;
-    assert!(!plan(&seen).disruptive);
+    let mut observed = spread(ETCD);
+    observed.members = Some(Reach::Yes(three_members()));
+    observed.etcd_pods[0].fact.ready_since = None;
+    assert!(!plan(&observed).disruptive);
+    observed.placement.stranded_claims.insert("etcd-data-kmc-one-etcd-0".into(), "n0".into());
+    assert_eq!(effects(&plan(&observed)), [r#"Remove("0")"#]);
+    observed.etcd_pods[1].fact.ready_since = None;
+    assert!(!plan(&observed).disruptive);
 }
 
 #[test]
 fn h38_the_address_leaves_a_dead_node_with_a_quorum_and_is_published_when_a_pod_has_it() {
-    let mut seen = spread(ETCD);
-    seen.nodes = nodes();
-    seen.services = vec![named(&seen, "kmc-one-nodeport", seen.services[0].fact.clone())];
-    let mut seen = running(changed(seen, &format!("{ETCD}\nservice: {{type: NodePort}}")));
-    seen.status = plan(&seen).status.unwrap();
-    assert!(condition(&plan(&seen), "Resilient").message.contains("at node n0"));
+    let mut observed = spread(ETCD);
+    observed.nodes = nodes();
+    observed.services = vec![named(&observed, "kmc-one-nodeport", observed.services[0].fact.clone())];
+    let mut observed = running(changed(observed, &format!("{ETCD}\nservice: {{type: NodePort}}")));
+    observed.status = plan(&observed).status.unwrap();
+    assert!(condition(&plan(&observed), "Resilient").message.contains("at node n0"));
 
-    (seen.nodes[0].fact.ready, seen.nodes[0].fact.since) =
-        (false, Some(seen.now - SignedDuration::from_mins(11)));
-    seen.etcd_pods[0].fact.node = Some("n0".into());
-    evict_first_member(&mut seen);
-    let mut seen = reconciled(kill(seen, "n0"));
-    let next = plan(&seen);
+    (observed.nodes[0].fact.ready, observed.nodes[0].fact.since) =
+        (false, Some(observed.now - SignedDuration::from_mins(11)));
+    observed.etcd_pods[0].fact.node = Some("n0".into());
+    evict_first_member(&mut observed);
+    let mut observed = reconciled(kill(observed, "n0"));
+    let next = plan(&observed);
     assert_eq!(effects(&next), ["delete Pod kmc-one-2"]);
     assert_eq!(condition(&next, "Available").reason, "NodeNotReady");
-    seen.status = next.status.unwrap();
-    assert_eq!(seen.status.external_address.as_deref(), Some("192.0.2.0"));
+    observed.status = next.status.unwrap();
+    assert_eq!(observed.status.external_address.as_deref(), Some("192.0.2.0"));
 
-    seen.pods[2].fact.revision.clone_from(&seen.control_plane.as_ref().unwrap().fact.update_revision);
-    seen.status = plan(&seen).status.unwrap();
-    assert_eq!(seen.status.external_address.as_deref(), Some("192.0.2.1"));
-    let seen = running(seen);
+    observed.pods[2].fact.revision.clone_from(&observed.control_plane.as_ref().unwrap().fact.update_revision);
+    observed.status = plan(&observed).status.unwrap();
+    assert_eq!(observed.status.external_address.as_deref(), Some("192.0.2.1"));
+    let observed = running(observed);
     assert_eq!(
-        reconciled(seen.clone()).control_plane.unwrap().fact,
-        seen.control_plane.unwrap().fact,
+        reconciled(observed.clone()).control_plane.unwrap().fact,
+        observed.control_plane.unwrap().fact,
         "one rollout"
     );
 }
 
 #[test]
 fn h98_a_quorum_in_one_place_is_named_if_there_are_others() {
-    let risk = |seen: &Observed| {
-        plan(seen).conditions.into_iter().find(|it| it.type_ == "Resilient").map(|it| it.message)
+    let risk = |observed: &Observed| {
+        plan(observed).conditions.into_iter().find(|it| it.type_ == "Resilient").map(|it| it.message)
     };
-    let mut seen = spread(ETCD);
-    seen.placement.hosts.values_mut().for_each(|host| host.zone = Some("a".into()));
-    assert_eq!(risk(&seen), None);
-    seen.placement.has_zones = true;
-    assert!(risk(&seen).unwrap().contains("zone a"));
-    seen.etcd_pods[0].fact.node = Some("n1".into());
-    assert!(risk(&seen).unwrap().contains("node n1"));
-    seen.placement.nodes = 1;
-    assert_eq!(risk(&seen), None);
+    let mut observed = spread(ETCD);
+    observed.placement.hosts.values_mut().for_each(|host| host.zone = Some("a".into()));
+    assert_eq!(risk(&observed), None);
+    observed.placement.has_zones = true;
+    assert!(risk(&observed).unwrap().contains("zone a"));
+    observed.etcd_pods[0].fact.node = Some("n1".into());
+    assert!(risk(&observed).unwrap().contains("node n1"));
+    observed.placement.nodes = 1;
+    assert_eq!(risk(&observed), None);
 }
 
 #[test]
 fn h3_an_invalid_spec_stops_no_repair() {
-    let mut seen = later(kill(spread(ETCD), "n0"), 400);
-    seen.followed = super::settled::last_valid(super::world::with_spec("version: none").errors);
-    assert!(effects(&plan(&seen))[0].starts_with("ForcePod(\"kmc-one-0"));
-    seen.pods.remove(0);
-    evict_first_member(&mut seen);
+    let mut observed = later(kill(spread(ETCD), "n0"), 400);
+    observed.followed = super::settled::last_valid(super::world::with_spec("version: none").errors);
+    assert!(effects(&plan(&observed))[0].starts_with("ForcePod(\"kmc-one-0"));
+    observed.pods.remove(0);
+    evict_first_member(&mut observed);
     let mut two = three_members();
     two.members.remove(0);
-    seen.members = Some(Reach::Yes(two));
-    assert!(effects(&plan(&reconciled(seen)))[0].starts_with("ForcePod(\"kmc-one-etcd-0"));
+    observed.members = Some(Reach::Yes(two));
+    assert!(effects(&plan(&reconciled(observed)))[0].starts_with("ForcePod(\"kmc-one-etcd-0"));
 }

@@ -2,7 +2,7 @@
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{effects, serving, with_spec};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -10,17 +10,17 @@ use crate::cluster::plan::plan;
 use crate::cluster::rules::adoption::root_owner::TAKE_OVER;
 use crate::cluster::rules::from_go::recognition;
 
-fn unmark(set: &mut Seen<SetFact>) {
+fn unmark(set: &mut Object<SetFact>) {
     set.annotations.clear();
     set.labels.remove(CLUSTER_UID);
 }
 
 fn of_go(owner: Option<&str>) -> Observed {
-    let mut seen = settled(SQLITE);
-    let set = seen.control_plane.as_mut().unwrap();
+    let mut observed = settled(SQLITE);
+    let set = observed.control_plane.as_mut().unwrap();
     unmark(set);
     set.controller = owner.map(Into::into);
-    seen
+    observed
 }
 
 #[test]
@@ -30,10 +30,14 @@ fn a_statefulset_that_we_have_not_written_stops_all_other_rules() {
     let Observed { spec, errors, .. } = with_spec("version: none");
     let invalid = Observed { spec, errors, ..of_go(Some("uid-1")) };
     let mut remote = Observed { hosting: Hosting::Reached, ..of_go(Some("root")) };
-    remote.config_maps.push(Seen { name: "one-root-owner".into(), uid: "root".into(), ..Seen::default() });
+    remote.config_maps.push(Object {
+        name: "one-root-owner".into(),
+        uid: "root".into(),
+        ..Object::default()
+    });
     remote.origin.annotations.insert(TAKE_OVER.into(), "root".into());
-    for seen in [&of_go(Some("uid-1")), &of_go(None), &only_etcd, &invalid, &remote] {
-        let next = plan(seen);
+    for observed in [&of_go(Some("uid-1")), &of_go(None), &only_etcd, &invalid, &remote] {
+        let next = plan(observed);
         assert_eq!(effects(&next), [""; 0]);
         assert_eq!(condition(&next, "Reconciled").reason, "NotTakenOver");
     }
@@ -41,8 +45,8 @@ fn a_statefulset_that_we_have_not_written_stops_all_other_rules() {
 
 #[test]
 fn such_a_cluster_can_be_deleted() {
-    let seen = Observed { deleting: true, ..of_go(Some("uid-1")) };
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);
+    let observed = Observed { deleting: true, ..of_go(Some("uid-1")) };
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one"]);
 }
 
 #[test]
@@ -50,8 +54,8 @@ fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules()
     let (mut without_annotations, mut without_labels) = (settled(SQLITE), settled(SQLITE));
     without_annotations.control_plane.as_mut().unwrap().annotations.clear();
     without_labels.control_plane.as_mut().unwrap().labels.clear();
-    for seen in [&without_annotations, &without_labels, &of_go(Some("another"))] {
-        assert!(!recognition::is_due(seen));
+    for observed in [&without_annotations, &without_labels, &of_go(Some("another"))] {
+        assert!(!recognition::is_due(observed));
     }
 }
 

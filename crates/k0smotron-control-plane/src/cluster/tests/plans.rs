@@ -76,12 +76,12 @@ fn a_cluster_with_ready_replicas_is_settled_and_available() {
 /// H-28.
 #[test]
 fn scaling_changes_the_statefulset_alone_and_restarts_nothing() {
-    let mut seen = settled(ETCD);
-    let before = seen.control_plane.clone().unwrap();
-    seen.spec.replicas = Some(2);
-    seen.spec.storage = serde_json::from_value(serde_json::json!({"etcd": {"replicas": 3}})).unwrap();
-    let next = plan(&seen);
-    let scaled = after(seen, &next);
+    let mut observed = settled(ETCD);
+    let before = observed.control_plane.clone().unwrap();
+    observed.spec.replicas = Some(2);
+    observed.spec.storage = serde_json::from_value(serde_json::json!({"etcd": {"replicas": 3}})).unwrap();
+    let next = plan(&observed);
+    let scaled = after(observed, &next);
     let set = scaled.control_plane.unwrap();
     assert_eq!(
         (set.fact.replicas, &set.fact.template, &set.annotations),
@@ -92,10 +92,10 @@ fn scaling_changes_the_statefulset_alone_and_restarts_nothing() {
 /// H-7.
 #[test]
 fn an_object_of_somebody_else_is_never_written() {
-    let mut seen = with_spec(SQLITE);
+    let mut observed = with_spec(SQLITE);
     let owner = Some("Cluster on".into());
-    seen.foreign = vec![ForeignObject { object: "StatefulSet kmc-one".into(), owner }];
-    let plan = plan(&seen);
+    observed.foreign = vec![ForeignObject { object: "StatefulSet kmc-one".into(), owner }];
+    let plan = plan(&observed);
     assert!(plan.all_effects().next().is_none());
     assert_eq!(condition(&plan, "Reconciled").reason, "ApplyFailed");
     assert!(condition(&plan, "Reconciled").message.contains("Cluster on"));
@@ -114,15 +114,15 @@ fn without_a_load_balancer_address_all_but_the_control_plane_is_created() {
 /// H-56.
 #[test]
 fn deletion_begins_with_the_control_plane_and_needs_no_valid_spec() {
-    let mut seen = super::kept_cas::with_copy(settled(ETCD));
-    seen.deleting = true;
-    seen.spec.version = Some("nonsense".into());
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);
-    assert!(plan(&seen).disruptive, "PVCs may be deleted with it, so it is decided again on live reads");
-    seen.control_plane = None;
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
-    seen.etcd = None;
-    let last = plan(&seen);
+    let mut observed = super::kept_cas::with_copy(settled(ETCD));
+    observed.deleting = true;
+    observed.spec.version = Some("nonsense".into());
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one"]);
+    assert!(plan(&observed).disruptive, "PVCs may be deleted with it, so it is decided again on live reads");
+    observed.control_plane = None;
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
+    observed.etcd = None;
+    let last = plan(&observed);
     assert_eq!(effects(&last), ["RemoveFinalizer"]);
     assert!(
         last.events
@@ -134,22 +134,22 @@ fn deletion_begins_with_the_control_plane_and_needs_no_valid_spec() {
 /// H-56.
 #[test]
 fn join_token_requests_are_deleted_before_the_pods() {
-    let mut seen = settled(SQLITE);
-    seen.deleting = true;
-    seen.requests = vec![Request { namespace: "other".into(), name: "edge".into(), uid: "u".into() }];
-    assert_eq!(effects(&plan(&seen)), ["delete JoinTokenRequest edge", "delete StatefulSet kmc-one"]);
+    let mut observed = settled(SQLITE);
+    observed.deleting = true;
+    observed.requests = vec![Request { namespace: "other".into(), name: "edge".into(), uid: "u".into() }];
+    assert_eq!(effects(&plan(&observed)), ["delete JoinTokenRequest edge", "delete StatefulSet kmc-one"]);
 }
 
 #[test]
 fn h_101_etcd_outlives_the_pods_of_the_control_plane_unless_they_hang() {
-    let mut seen = settled(ETCD);
-    (seen.deleting, seen.deleted, seen.control_plane) = (true, Some(seen.now), None);
-    assert!(effects(&plan(&seen)).is_empty());
-    let (mut stopped, mut late) = (seen.clone(), seen.clone());
+    let mut observed = settled(ETCD);
+    (observed.deleting, observed.deleted, observed.control_plane) = (true, Some(observed.now), None);
+    assert!(effects(&plan(&observed)).is_empty());
+    let (mut stopped, mut late) = (observed.clone(), observed.clone());
     stopped.pods.clear();
     late.now += jiff::SignedDuration::from_secs(15);
-    assert_ne!(plan(&seen).next, plan(&late).next, "no event says that the time is over");
-    for seen in [stopped, late] {
-        assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
+    assert_ne!(plan(&observed).next, plan(&late).next, "no event says that the time is over");
+    for observed in [stopped, late] {
+        assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
     }
 }

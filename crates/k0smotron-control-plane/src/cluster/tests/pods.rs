@@ -52,16 +52,16 @@ fn h_79_a_crash_has_its_cause_and_no_secret() {
 
 #[test]
 fn h_78_a_refused_pod_is_named_while_the_others_serve() {
-    let mut seen = settled(ETCD);
-    assert!(missing::pods(&seen).is_empty());
-    seen.etcd_pods.remove(1);
-    assert_eq!(missing::pods(&seen)[0].explain(&seen, None), None);
-    let why = missing::pods(&seen)[0].explain(&seen, Some("exceeded quota")).unwrap();
+    let mut observed = settled(ETCD);
+    assert!(missing::pods(&observed).is_empty());
+    observed.etcd_pods.remove(1);
+    assert_eq!(missing::pods(&observed)[0].explain(&observed, None), None);
+    let why = missing::pods(&observed)[0].explain(&observed, Some("exceeded quota")).unwrap();
     assert!(why.contains("kmc-one-etcd-1") && why.contains("spec.storage.etcd.resources"), "{why}");
-    seen.missing_pods =
-        Some(MissingPods { refusals: vec![why.clone()], again: seen.now, ..MissingPods::default() });
-    assert!(plan(&seen).events.iter().any(|event| event.warning && event.reason == "PodRefused"));
-    assert_eq!(condition(&plan(&seen), "Reconciled").message, why);
+    observed.missing_pods =
+        Some(MissingPods { refusals: vec![why.clone()], again: observed.now, ..MissingPods::default() });
+    assert!(plan(&observed).events.iter().any(|event| event.warning && event.reason == "PodRefused"));
+    assert_eq!(condition(&plan(&observed), "Reconciled").message, why);
 }
 
 #[test]
@@ -69,16 +69,16 @@ fn a_low_api_port_needs_a_capability_from_1_37_on() {
     for (version, port, expected) in
         [("v1.37.0", 443, true), ("v1.37.0", 6443, false), ("v1.36.3", 443, false)]
     {
-        let seen =
+        let observed =
             settled(&format!("version: {version}\nstorage: {{type: kine}}\nservice: {{apiPort: {port}}}"));
-        assert_eq!(seen.control_plane.unwrap().fact.template.contains("NET_BIND_SERVICE"), expected);
+        assert_eq!(observed.control_plane.unwrap().fact.template.contains("NET_BIND_SERVICE"), expected);
     }
 }
 
 #[test]
 fn h_77_etcd_is_added_to_the_exemptions_of_the_user() {
-    let seen = settled(ETCD);
-    for (set, ours) in seen.sets().zip(["*", "kmc-one-etcd-client.ns.svc"]) {
+    let observed = settled(ETCD);
+    for (set, ours) in observed.sets().zip(["*", "kmc-one-etcd-client.ns.svc"]) {
         let template = set.fact.template();
         let words =
             template["spec"]["containers"][0].as_object().unwrap().values().filter_map(|it| it[2].as_str());
@@ -97,16 +97,16 @@ fn h_77_etcd_is_added_to_the_exemptions_of_the_user() {
 
 #[test]
 fn h28_a_stored_template_stays_until_its_pods_restart_anyway() {
-    let mut seen = settled(ETCD);
-    for set in seen.control_plane.iter_mut().chain(&mut seen.etcd) {
+    let mut observed = settled(ETCD);
+    for set in observed.control_plane.iter_mut().chain(&mut observed.etcd) {
         let (before, rest) = set.fact.template.split_once("export NO_PROXY").unwrap();
         let text = before.to_owned() + rest.split_once("\\n").unwrap().1;
         store_template(set, text.replace("FallbackToLogsOnError", "File"));
     }
-    for set in seen.sets() {
-        assert_eq!(applied(&seen, ("StatefulSet", &set.name))["spec"]["template"], set.fact.template());
+    for set in observed.sets() {
+        assert_eq!(applied(&observed, ("StatefulSet", &set.name))["spec"]["template"], set.fact.template());
     }
-    for set in changed(seen, &format!("{ETCD}\nserviceAccount: other")).sets() {
+    for set in changed(observed, &format!("{ETCD}\nserviceAccount: other")).sets() {
         assert!(
             set.fact.template.contains("NO_PROXY") && set.fact.template.contains("FallbackToLogsOnError")
         );
@@ -114,10 +114,10 @@ fn h28_a_stored_template_stays_until_its_pods_restart_anyway() {
 }
 
 fn refused_etcd_pod(refusal: &str) -> String {
-    let mut seen = settled(ETCD);
-    seen.etcd_pods.remove(1);
-    let all = missing::pods(&seen);
-    all[0].explain(&seen, Some(refusal)).unwrap()
+    let mut observed = settled(ETCD);
+    observed.etcd_pods.remove(1);
+    let all = missing::pods(&observed);
+    all[0].explain(&observed, Some(refusal)).unwrap()
 }
 
 #[test]

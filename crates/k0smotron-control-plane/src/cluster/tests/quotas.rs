@@ -20,14 +20,14 @@ fn h104_an_overdrawn_quota_holds_back_only_restarts_that_do_not_free_enough() {
         ("512Mi", "", false),
         ("1Gi", "", false),
     ] {
-        let mut seen = settled(&spec("1Gi", ""));
-        seen.spec = with_spec(&spec(memory, more)).spec;
+        let mut observed = settled(&spec("1Gi", ""));
+        observed.spec = with_spec(&spec(memory, more)).spec;
         let refusal = format!(
             "exceeded quota: q, requested: memory={memory}, used: memory=2560Mi, limited: memory=2Gi"
         );
-        let (wanted, objects) = (wanted(&seen), preview::objects(&seen, &wanted(&seen)).unwrap());
+        let (wanted, objects) = (wanted(&observed), preview::objects(&observed, &wanted(&observed)).unwrap());
         assert_eq!(
-            objects.iter().any(|it| preview::is_lasting(&seen, &wanted, &it.object, &refusal)),
+            objects.iter().any(|it| preview::is_lasting(&observed, &wanted, &it.object, &refusal)),
             is_held
         );
     }
@@ -36,14 +36,14 @@ fn h104_an_overdrawn_quota_holds_back_only_restarts_that_do_not_free_enough() {
 #[test]
 fn h104_the_only_pod_outlasts_a_requested_restart_while_the_quota_is_overdrawn() {
     for (used, restarts) in [("2", true), ("3", false)] {
-        let mut seen = settled("storage: {etcd: {replicas: 3}}");
-        seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
-        let mut seen = reconciled(reconciled(seen));
-        let mut state = missing::track(&seen, None).unwrap().0;
+        let mut observed = settled("storage: {etcd: {replicas: 3}}");
+        observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
+        let mut observed = reconciled(reconciled(observed));
+        let mut state = missing::track(&observed, None).unwrap().0;
         let refusal = format!("exceeded quota: q, requested: pods=1, used: pods={used}, limited: pods=2");
-        missing::pods(&seen)[0].note(&seen, Some(&refusal), &mut state);
-        seen.missing_pods = Some(state);
-        assert_eq!(effects(&plan(&reconciled(seen))) == ["delete Pod kmc-one-0"], restarts);
+        missing::pods(&observed)[0].note(&observed, Some(&refusal), &mut state);
+        observed.missing_pods = Some(state);
+        assert_eq!(effects(&plan(&reconciled(observed))) == ["delete Pod kmc-one-0"], restarts);
     }
 }
 
@@ -54,11 +54,11 @@ fn a_surplus_pod_keeps_serving_if_its_room_may_be_of_no_use() {
         ("3 Insufficient memory", true, false),
         ("1 node(s) were unschedulable, 2 Insufficient memory", false, false),
     ] {
-        let mut seen = changed(settled(ETCD), &ETCD.replace("replicas: 3", "replicas: 2"));
-        let first = &mut seen.pods[0].fact;
+        let mut observed = changed(settled(ETCD), &ETCD.replace("replicas: 3", "replicas: 2"));
+        let first = &mut observed.pods[0].fact;
         (first.ready_since, first.problem, first.has_claim) = (None, Some(why.into()), has_claim);
         assert_eq!(
-            effects(&plan(&later(seen, 60))).contains(&"delete Pod kmc-one-2".to_owned()),
+            effects(&plan(&later(observed, 60))).contains(&"delete Pod kmc-one-2".to_owned()),
             goes,
             "{why}"
         );
@@ -86,8 +86,8 @@ proptest! {
 
 #[test]
 fn h104_a_successor_is_refused_for_good_only_by_checks_that_outlast_the_old_pod() {
-    let seen = settled(ETCD);
-    let pod = Missing { set: seen.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
+    let observed = settled(ETCD);
+    let pod = Missing { set: observed.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
     for (why, is_lasting) in [
         ("exceeded quota: q, requested: pods=1, used: pods=6, limited: pods=6", false),
         ("exceeded quota: q, requested: pods=1, used: pods=6, limited: pods=5", true),
@@ -95,19 +95,19 @@ fn h104_a_successor_is_refused_for_good_only_by_checks_that_outlast_the_old_pod(
         ("violates PodSecurity \"restricted:latest\"", true),
         ("admission webhook \"a.test\" denied the request: bare pods are not allowed", false),
     ] {
-        assert_eq!(pod.lasting_refusal(&seen, why).is_some(), is_lasting, "{why}");
+        assert_eq!(pod.lasting_refusal(&observed, why).is_some(), is_lasting, "{why}");
     }
 }
 
 #[test]
 fn h104_an_urgent_restart_is_tried_although_that_of_etcd_is_refused() {
-    let mut seen = settled(ETCD);
-    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
-    let mut seen = later(reconciled(seen), 350 * 86_400);
+    let mut observed = settled(ETCD);
+    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
+    let mut observed = later(reconciled(observed), 350 * 86_400);
     for name in ["kmc-one-etcd-2", "kmc-one-0"] {
-        let pod = decide::successor(&seen).unwrap();
+        let pod = decide::successor(&observed).unwrap();
         assert_eq!(pod.name, name);
-        seen.refused_successors.extend(pod.lasting_refusal(&seen, "violates PodSecurity"));
+        observed.refused_successors.extend(pod.lasting_refusal(&observed, "violates PodSecurity"));
     }
-    assert!(!plan(&seen).disruptive);
+    assert!(!plan(&observed).disruptive);
 }

@@ -22,29 +22,29 @@ const ON_A_PVC: &str = "persistence: {type: pvc, persistentVolumeClaim: {spec: {
     resources: {requests: {storage: 1Gi}}}}}";
 
 fn started(spec: &str, user: Option<PodUser>) -> Observed {
-    let mut seen = exposed(with_keys(with_spec(spec)));
-    seen.placement.user = user;
-    (0..4).fold(seen, |seen, _| running(reconciled(seen)))
+    let mut observed = exposed(with_keys(with_spec(spec)));
+    observed.placement.user = user;
+    (0..4).fold(observed, |observed, _| running(reconciled(observed)))
 }
 
-fn templates(seen: &Observed) -> Vec<Value> {
-    seen.sets().map(|set| set.fact.template()).collect()
+fn templates(observed: &Observed) -> Vec<Value> {
+    observed.sets().map(|set| set.fact.template()).collect()
 }
 
-fn errors(mut seen: Observed, spec: &str) -> String {
+fn errors(mut observed: Observed, spec: &str) -> String {
     let asked = with_spec(spec);
-    (seen.spec, seen.errors) = (asked.spec, asked.errors);
-    cluster_api::ValidationError::join(&validation::errors(&seen))
+    (observed.spec, observed.errors) = (asked.spec, asked.errors);
+    cluster_api::ValidationError::join(&validation::errors(&observed))
 }
 
 #[test]
 fn h131_all_containers_run_as_one_user_without_capabilities() {
-    let seen = started(
+    let observed = started(
         &format!("{ETCD}\n{RESTRICTED}\naudit: {{enabled: true}}\nmonitoring: {{enabled: true}}"),
         None,
     );
     let mut names = Vec::new();
-    for template in templates(&seen) {
+    for template in templates(&observed) {
         let pod = &template["spec"];
         let expected = json!({
             "runAsNonRoot": true, "runAsUser": 65532, "runAsGroup": 65532, "fsGroup": 65532,
@@ -106,27 +106,27 @@ fn h131_baseline_is_what_clusters_without_the_field_have_and_get_back() {
 
 #[test]
 fn h132_the_ids_of_the_namespace_are_followed_and_outlast_its_being_unreadable() {
-    let ids = |seen: &Observed| -> Vec<Value> {
+    let ids = |observed: &Observed| -> Vec<Value> {
         let of =
             |it: &Value| json!(["runAsUser", "fsGroup"].map(|field| &it["spec"]["securityContext"][field]));
-        templates(seen).iter().map(of).collect()
+        templates(observed).iter().map(of).collect()
     };
-    let mut seen = started(&format!("{ETCD}\n{RESTRICTED}"), Some(PodUser { user: 5000, group: 7000 }));
-    assert_eq!(seen.origin.annotations[POD_USER], "5000:7000");
-    seen.placement.user = None;
-    assert_eq!(ids(&reconciled(seen.clone())), vec![json!([5000, 7000]); 2]);
-    seen.placement.user = Some(PodUser { user: 9000, group: 9000 });
-    assert_eq!(ids(&reconciled(seen)), vec![json!([9000, 9000]); 2]);
+    let mut observed = started(&format!("{ETCD}\n{RESTRICTED}"), Some(PodUser { user: 5000, group: 7000 }));
+    assert_eq!(observed.origin.annotations[POD_USER], "5000:7000");
+    observed.placement.user = None;
+    assert_eq!(ids(&reconciled(observed.clone())), vec![json!([5000, 7000]); 2]);
+    observed.placement.user = Some(PodUser { user: 9000, group: 9000 });
+    assert_eq!(ids(&reconciled(observed)), vec![json!([9000, 9000]); 2]);
 }
 
 #[test]
 fn h133_a_switch_gets_the_recommended_image_or_is_refused() {
     let spec = format!("{ETCD}\npodSecurity: Restricted");
-    let mut seen = settled(ETCD);
-    assert!(errors(seen.clone(), &spec).contains("--unpacked-k0s-image"));
-    seen.operator.unpacked_k0s_image = Some("shared/k0s".into());
-    assert_eq!(errors(seen.clone(), &spec), "");
-    let image = changed(seen, &spec).control_plane.unwrap().fact.image();
+    let mut observed = settled(ETCD);
+    assert!(errors(observed.clone(), &spec).contains("--unpacked-k0s-image"));
+    observed.operator.unpacked_k0s_image = Some("shared/k0s".into());
+    assert_eq!(errors(observed.clone(), &spec), "");
+    let image = changed(observed, &spec).control_plane.unwrap().fact.image();
     assert_eq!(image.as_deref(), Some("shared/k0s:v1.36.3-k0s.2"));
 }
 
@@ -150,18 +150,20 @@ fn h133_what_cannot_go_with_it_is_named() {
 
 #[test]
 fn h133_a_refused_pod_names_the_field() {
-    let remedy = |seen: &Observed, refusal: &str| {
-        let pod = Missing { set: seen.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
-        pod.explain(seen, Some(refusal)).unwrap()
+    let remedy = |observed: &Observed, refusal: &str| {
+        let pod = Missing { set: observed.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
+        pod.explain(observed, Some(refusal)).unwrap()
     };
     let by_level = r#"violates PodSecurity "restricted:latest": runAsNonRoot != true"#;
-    let mut seen = settled(SQLITE);
+    let mut observed = settled(SQLITE);
     for refusal in [by_level, "unable to validate against any security context constraint"] {
-        assert!(remedy(&seen, refusal).contains("set spec.podSecurity to Restricted"), "{refusal}");
+        assert!(remedy(&observed, refusal).contains("set spec.podSecurity to Restricted"), "{refusal}");
     }
-    assert!(!remedy(&seen, r#"violates PodSecurity "baseline:latest": hostPath"#).contains("podSecurity"));
-    seen.spec = with_spec(&format!("{SQLITE}\n{RESTRICTED}")).spec;
-    assert!(remedy(&seen, by_level).contains("has not happened; correct the spec"));
+    assert!(
+        !remedy(&observed, r#"violates PodSecurity "baseline:latest": hostPath"#).contains("podSecurity")
+    );
+    observed.spec = with_spec(&format!("{SQLITE}\n{RESTRICTED}")).spec;
+    assert!(remedy(&observed, by_level).contains("has not happened; correct the spec"));
 }
 
 #[test]
@@ -171,21 +173,22 @@ fn h134_a_database_on_an_empty_dir_does_not_switch() {
     assert!(errors(started(&restricted, None), SQLITE).contains("emptyDir"));
     assert_eq!(errors(started(&restricted, None), &restricted), "");
     // Its pods were refused, so it has no data.
-    let never_started = (0..4).fold(exposed(with_keys(with_spec(SQLITE))), |seen, _| reconciled(seen));
+    let never_started =
+        (0..4).fold(exposed(with_keys(with_spec(SQLITE))), |observed, _| reconciled(observed));
     assert!(never_started.control_plane.is_some());
     assert_eq!(errors(never_started, &restricted), "");
 }
 
 #[test]
 fn h134_only_volumes_that_change_hands_must_honour_fs_group() {
-    let claims = |mut seen: Observed, spec: &str| {
-        seen.spec = with_spec(spec).spec;
-        switch::claims_to_hand_over(&seen).len()
+    let claims = |mut observed: Observed, spec: &str| {
+        observed.spec = with_spec(spec).spec;
+        switch::claims_to_hand_over(&observed).len()
     };
     let restricted = format!("{ETCD}\n{RESTRICTED}");
     assert_eq!((claims(settled(ETCD), &restricted), claims(settled(ETCD), ETCD)), (3, 0));
-    let seen = started(&restricted, None);
-    assert_eq!((claims(seen.clone(), ETCD), claims(seen, &restricted)), (3, 0));
+    let observed = started(&restricted, None);
+    assert_eq!((claims(observed.clone(), ETCD), claims(observed, &restricted)), (3, 0));
     let csi = |fs_type: &str, mode: &str| json!({"accessModes": [mode], "csi": {"driver": "d", "volumeHandle": "h", "fsType": fs_type}});
     let by_default = Some("ReadWriteOnceWithFSType");
     for (volume, policy, is_refused) in [
@@ -217,52 +220,53 @@ fn h134_a_refused_switch_advises_a_snapshot_only_if_the_storage_has_them() {
         ("{type: nats}", false),
         ("{type: kine, kine: {dataSourceSecretName: database}}", false),
     ] {
-        let seen = with_spec(&format!("storage: {storage}"));
-        let remedy = switch::volume_error(&seen, "a", &volume, None).unwrap().remedy;
+        let observed = with_spec(&format!("storage: {storage}"));
+        let remedy = switch::volume_error(&observed, "a", &volume, None).unwrap().remedy;
         assert_eq!(remedy.contains("Snapshot"), has_snapshots, "{remedy}");
     }
 }
 
 /// A cluster with sqlite whose StatefulSet has just got the restricted template.
 fn switching_sqlite() -> Observed {
-    let mut seen = settled(&format!("{KINE}\n{ON_A_PVC}\nimage: own/k0s"));
+    let mut observed = settled(&format!("{KINE}\n{ON_A_PVC}\nimage: own/k0s"));
     let bound = ClaimFact { phase: "Bound".into(), volume: "volume".into(), ..ClaimFact::default() };
-    seen.claims.push(named(&seen, "kmc-one-kmc-one-0", bound));
-    reconciled(changed(seen, &format!("{KINE}\n{ON_A_PVC}\n{RESTRICTED}")))
+    observed.claims.push(named(&observed, "kmc-one-kmc-one-0", bound));
+    reconciled(changed(observed, &format!("{KINE}\n{ON_A_PVC}\n{RESTRICTED}")))
 }
 
 #[test]
 fn h134_sqlite_changes_hands_only_when_no_snapshot_has_its_volume_mounted() {
-    let restarts = |seen: &Observed| effects(&plan(seen)).contains(&"delete Pod kmc-one-0".to_owned());
-    let mut seen = switching_sqlite();
-    assert!(restarts(&seen), "{:?}", effects(&plan(&seen)));
-    seen.recovery.pending = Some("snapshot".into());
-    assert!(!restarts(&seen));
-    seen.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
-    assert!(restarts(&seen));
+    let restarts =
+        |observed: &Observed| effects(&plan(observed)).contains(&"delete Pod kmc-one-0".to_owned());
+    let mut observed = switching_sqlite();
+    assert!(restarts(&observed), "{:?}", effects(&plan(&observed)));
+    observed.recovery.pending = Some("snapshot".into());
+    assert!(!restarts(&observed));
+    observed.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
+    assert!(restarts(&observed));
 }
 
 #[test]
 fn h134_a_pod_that_may_recover_does_not_give_way_to_one_that_is_refused() {
-    let mut seen = running(switching_sqlite());
-    (seen.pods[0].fact.ready_since, seen.pods[0].fact.running_since) = (None, None);
-    seen.pods[0].fact.problem = Some("Error (exit code 1)".into());
-    seen.placement.refuses_root = true;
-    let mut seen = reconciled(seen);
-    assert!(seen.sets().all(restricted::is_in) && rollback::remedy(&seen).contains("level baseline"));
-    seen.placement.refuses_root = false;
-    assert!(!reconciled(seen.clone()).sets().any(restricted::is_in), "{:?}", effects(&plan(&seen)));
+    let mut observed = running(switching_sqlite());
+    (observed.pods[0].fact.ready_since, observed.pods[0].fact.running_since) = (None, None);
+    observed.pods[0].fact.problem = Some("Error (exit code 1)".into());
+    observed.placement.refuses_root = true;
+    let mut observed = reconciled(observed);
+    assert!(observed.sets().all(restricted::is_in) && rollback::remedy(&observed).contains("level baseline"));
+    observed.placement.refuses_root = false;
+    assert!(!reconciled(observed.clone()).sets().any(restricted::is_in), "{:?}", effects(&plan(&observed)));
 }
 
 #[test]
 fn h132_new_ids_would_cost_a_database_on_an_empty_dir_only_while_its_pod_exists() {
-    let mut seen = started(&format!("{SQLITE}\n{RESTRICTED}"), None);
-    seen.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
+    let mut observed = started(&format!("{SQLITE}\n{RESTRICTED}"), None);
+    observed.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
     let other = PodUser { user: 5000, group: 5000 };
-    assert!(switch::data_ends_with_pod(&seen) && switch::has_pods_of_another_user(&seen, other));
-    assert!(!switch::has_pods_of_another_user(&seen, PodUser::default()));
-    seen.pods.clear();
-    assert!(!switch::has_pods_of_another_user(&seen, other));
+    assert!(switch::data_ends_with_pod(&observed) && switch::has_pods_of_another_user(&observed, other));
+    assert!(!switch::has_pods_of_another_user(&observed, PodUser::default()));
+    observed.pods.clear();
+    assert!(!switch::has_pods_of_another_user(&observed, other));
 }
 
 #[test]

@@ -15,18 +15,18 @@ const KEPT: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {autoDe
 
 /// A cluster that ran with the first spec and is deleted with the second one. The control plane is gone already.
 fn deleted(ran: &str, with: &str) -> Observed {
-    let mut seen = super::kept_cas::with_copy(settled(ran));
-    let set = seen.etcd.as_mut().unwrap();
+    let mut observed = super::kept_cas::with_copy(settled(ran));
+    let set = observed.etcd.as_mut().unwrap();
     // As a former release has left it.
     set.fact.deletes_claims = ran == DELETED;
     if set.fact.deletes_claims {
         let owner =
             OwnerReference { uid: set.uid.clone(), kind: "StatefulSet".into(), ..OwnerReference::default() };
-        seen.claims.iter_mut().for_each(|claim| claim.owners = vec![owner.clone()]);
+        observed.claims.iter_mut().for_each(|claim| claim.owners = vec![owner.clone()]);
     }
-    seen.spec = with_spec(with).spec;
-    (seen.deleting, seen.control_plane) = (true, None);
-    seen
+    observed.spec = with_spec(with).spec;
+    (observed.deleting, observed.control_plane) = (true, None);
+    observed
 }
 
 fn patches(plan: &ClusterPlan) -> Vec<(&str, &Value)> {
@@ -38,21 +38,21 @@ fn patches(plan: &ClusterPlan) -> Vec<(&str, &Value)> {
 }
 
 /// The StatefulSet has the new policy, which its controller has not observed yet.
-fn retained(mut seen: Observed) -> Observed {
-    let next = plan(&seen);
+fn retained(mut observed: Observed) -> Observed {
+    let next = plan(&observed);
     let [(name, patch)] = patches(&next)[..] else { panic!("{:?}", effects(&next)) };
     assert_eq!(name, "kmc-one-etcd");
     assert_eq!(patch["spec"], json!({"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain"}}));
-    let set = seen.etcd.as_mut().unwrap();
+    let set = observed.etcd.as_mut().unwrap();
     set.annotations = serde_json::from_value(patch["metadata"]["annotations"].clone()).unwrap();
     (set.fact.deletes_claims, set.fact.current) = (false, false);
-    seen
+    observed
 }
 
 #[test]
 fn pvcs_that_stay_lose_their_owner_before_the_statefulset_is_deleted() {
-    let mut seen = retained(deleted(DELETED, KEPT));
-    let waits = plan(&seen);
+    let mut observed = retained(deleted(DELETED, KEPT));
+    let waits = plan(&observed);
     assert!(
         waits.all_effects().next().is_none(),
         "its controller may still make it an owner: {:?}",
@@ -61,16 +61,16 @@ fn pvcs_that_stay_lose_their_owner_before_the_statefulset_is_deleted() {
     assert!(matches!(waits.next, Next::In(_)), "{:?}", waits.next);
 
     // Its controller has changed all PVCs except the one without a pod.
-    seen.etcd.as_mut().unwrap().fact.current = true;
-    seen.claims[1..].iter_mut().for_each(|claim| claim.owners.clear());
-    let next = plan(&seen);
+    observed.etcd.as_mut().unwrap().fact.current = true;
+    observed.claims[1..].iter_mut().for_each(|claim| claim.owners.clear());
+    let next = plan(&observed);
     let none = json!({"metadata": {"ownerReferences": []}});
     assert_eq!(patches(&next), [("etcd-data-kmc-one-etcd-0", &none)]);
 
-    seen.claims[0].owners.clear();
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
-    seen.etcd = None;
-    let last = plan(&seen);
+    observed.claims[0].owners.clear();
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
+    observed.etcd = None;
+    let last = plan(&observed);
     assert_eq!(effects(&last), ["RemoveFinalizer"]);
     assert!(last.events.iter().any(|event| event.reason == "VolumesKept"));
 }
@@ -78,34 +78,34 @@ fn pvcs_that_stay_lose_their_owner_before_the_statefulset_is_deleted() {
 /// The patch replaces the whole list of owners.
 #[test]
 fn the_owners_of_a_pvc_are_changed_only_if_nobody_else_has_changed_it() {
-    let mut seen = retained(deleted(DELETED, KEPT));
-    seen.etcd.as_mut().unwrap().fact.current = true;
-    seen.claims.iter_mut().for_each(|claim| claim.version = format!("version of {}", claim.name));
-    let next = plan(&seen);
+    let mut observed = retained(deleted(DELETED, KEPT));
+    observed.etcd.as_mut().unwrap().fact.current = true;
+    observed.claims.iter_mut().for_each(|claim| claim.version = format!("version of {}", claim.name));
+    let next = plan(&observed);
     let guards = next.all_effects().map(|effect| match effect {
         Effect::Patch { guard, .. } => guard.clone(),
         other => panic!("{other:?}"),
     });
-    let versions = seen.claims.iter().map(|claim| Guard::Version(claim.version.clone()));
+    let versions = observed.claims.iter().map(|claim| Guard::Version(claim.version.clone()));
     assert_eq!(guards.collect::<Vec<_>>(), versions.collect::<Vec<_>>());
 }
 
 #[test]
 fn a_statefulset_controller_that_does_not_run_does_not_hold_up_a_deletion() {
-    let mut seen = retained(deleted(DELETED, KEPT));
-    let Next::In(wait) = plan(&seen).next else { panic!("it waits for ever") };
-    seen.now = seen.now.checked_add(SignedDuration::try_from(wait).unwrap()).unwrap();
-    assert_eq!(patches(&plan(&seen)).len(), 3, "the PVCs are kept all the same");
-    seen.claims.iter_mut().for_each(|claim| claim.owners.clear());
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
+    let mut observed = retained(deleted(DELETED, KEPT));
+    let Next::In(wait) = plan(&observed).next else { panic!("it waits for ever") };
+    observed.now = observed.now.checked_add(SignedDuration::try_from(wait).unwrap()).unwrap();
+    assert_eq!(patches(&plan(&observed)).len(), 3, "the PVCs are kept all the same");
+    observed.claims.iter_mut().for_each(|claim| claim.owners.clear());
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
 }
 
 #[test]
 fn pvcs_without_an_owner_are_deleted_if_the_spec_wants_that() {
-    let mut seen = deleted(KEPT, DELETED);
-    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
-    seen.etcd = None;
-    let last = plan(&seen);
+    let mut observed = deleted(KEPT, DELETED);
+    assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
+    observed.etcd = None;
+    let last = plan(&observed);
     let claim = |n| format!("delete PersistentVolumeClaim etcd-data-kmc-one-etcd-{n}");
     assert_eq!(effects(&last), [claim(0), claim(1), claim(2), "RemoveFinalizer".to_owned()]);
     assert!(last.events.is_empty());
@@ -114,40 +114,40 @@ fn pvcs_without_an_owner_are_deleted_if_the_spec_wants_that() {
 #[test]
 fn an_ordinary_deletion_does_not_write_to_pvcs() {
     for spec in [DELETED, KEPT] {
-        let mut seen = deleted(spec, spec);
-        assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"], "{spec}");
-        seen.etcd = None;
-        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{spec}");
+        let mut observed = deleted(spec, spec);
+        assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"], "{spec}");
+        observed.etcd = None;
+        assert_eq!(effects(&plan(&observed)), ["RemoveFinalizer"], "{spec}");
     }
 }
 
 #[test]
 fn h_56_a_deletion_with_cascade_orphan_deletes_nothing_else() {
     for ran in [DELETED, KEPT] {
-        let mut seen = deleted(ran, DELETED);
-        seen.other_finalizers = vec!["orphan".into()];
-        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
+        let mut observed = deleted(ran, DELETED);
+        observed.other_finalizers = vec!["orphan".into()];
+        assert_eq!(effects(&plan(&observed)), ["RemoveFinalizer"], "{ran}");
         // Garbage collection was faster than the manager.
-        seen.other_finalizers.clear();
-        seen.etcd.as_mut().unwrap().controller = None;
-        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
+        observed.other_finalizers.clear();
+        observed.etcd.as_mut().unwrap().controller = None;
+        assert_eq!(effects(&plan(&observed)), ["RemoveFinalizer"], "{ran}");
     }
 }
 
 #[test]
 fn h74_no_statefulset_owns_pvcs() {
-    let mut seen = settled(DELETED);
-    let set = seen.etcd.as_ref().unwrap();
+    let mut observed = settled(DELETED);
+    let set = observed.etcd.as_ref().unwrap();
     assert!(!set.fact.deletes_claims);
     // Its controller leaves this behind on a PVC without a Ready pod.
-    seen.claims[0].owners = vec![OwnerReference { uid: set.uid.clone(), ..OwnerReference::default() }];
-    let all = effects(&plan(&seen));
+    observed.claims[0].owners = vec![OwnerReference { uid: set.uid.clone(), ..OwnerReference::default() }];
+    let all = effects(&plan(&observed));
     assert!(all.iter().any(|it| it.contains("etcd-data-kmc-one-etcd-0") && it.contains("ownerReferences")));
 }
 
 #[test]
 fn h74_a_pvc_that_has_no_label_yet_goes_with_its_cluster() {
-    let mut seen = deleted(DELETED, DELETED);
-    seen.claims[0].labels.clear();
-    assert_eq!(effects(&plan(&seen))[0], "apply PersistentVolumeClaim etcd-data-kmc-one-etcd-0");
+    let mut observed = deleted(DELETED, DELETED);
+    observed.claims[0].labels.clear();
+    assert_eq!(effects(&plan(&observed))[0], "apply PersistentVolumeClaim etcd-data-kmc-one-etcd-0");
 }

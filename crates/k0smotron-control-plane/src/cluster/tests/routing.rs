@@ -10,7 +10,7 @@ use workload::Handshake;
 
 use super::world::{after, applied, effects, exposed, noon, running, serving, with_keys, with_spec};
 use crate::cluster::model::attempt::Attempt;
-use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Obstacle;
 use crate::cluster::plan::plan;
@@ -19,36 +19,36 @@ use crate::cluster::rules::address::routing;
 const INGRESS: &str =
     "storage: {type: kine}\ningress: {apiHost: api.example.com, konnectivityHost: agents.example.com}";
 
-fn config(seen: &Observed) -> Value {
-    let map = applied(seen, ("ConfigMap", "kmc-one-config"));
+fn config(observed: &Observed) -> Value {
+    let map = applied(observed, ("ConfigMap", "kmc-one-config"));
     serde_saphyr::from_str::<Value>(map["data"]["K0SMOTRON_K0S_YAML"].as_str().unwrap()).unwrap()["spec"]
         .clone()
 }
 
 #[test]
 fn h39_k0s_is_told_both_host_names_and_leaves_the_service_kubernetes_to_the_proxy() {
-    let seen = exposed(with_keys(with_spec(&format!("version: v1.35.1\n{INGRESS}"))));
-    let config = config(&seen);
+    let observed = exposed(with_keys(with_spec(&format!("version: v1.35.1\n{INGRESS}"))));
+    let config = config(&observed);
     assert_eq!(config["api"]["externalAddress"], "api.example.com:443");
     assert_eq!(config["api"]["extraArgs"]["endpoint-reconciler-type"], "none");
     assert_eq!(config["konnectivity"]["externalAddress"], "agents.example.com:443");
     assert!(config["api"]["sans"].as_array().unwrap().contains(&json!("agents.example.com")));
-    let set = applied(&seen, ("StatefulSet", "kmc-one")).to_string();
+    let set = applied(&observed, ("StatefulSet", "kmc-one")).to_string();
     assert!(
         set.contains("--disable-components=endpoint-reconciler") && !set.contains("manifests/konnectivity")
     );
-    let order = effects(&plan(&seen));
+    let order = effects(&plan(&observed));
     let place = |effect: &str| order.iter().position(|one| one == effect).unwrap();
     assert!(place("WriteWorkerProxy") < place("apply StatefulSet kmc-one"), "pods mount that Secret");
 }
 
 #[test]
 fn k0s_1_34_gets_our_agents_of_konnectivity_and_an_older_one_is_refused() {
-    let seen = exposed(with_keys(with_spec(&format!("version: v1.34.1\n{INGRESS}"))));
-    assert!(config(&seen)["konnectivity"]["externalAddress"].is_null());
-    let agents = applied(&seen, ("ConfigMap", "kmc-one-ingress-konnectivity")).to_string();
+    let observed = exposed(with_keys(with_spec(&format!("version: v1.34.1\n{INGRESS}"))));
+    assert!(config(&observed)["konnectivity"]["externalAddress"].is_null());
+    let agents = applied(&observed, ("ConfigMap", "kmc-one-ingress-konnectivity")).to_string();
     assert!(agents.contains("--proxy-server-host=agents.example.com"), "{agents}");
-    assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("manifests/konnectivity"));
+    assert!(applied(&observed, ("StatefulSet", "kmc-one")).to_string().contains("manifests/konnectivity"));
 
     // Admission cannot know the version of a cluster whose spec has none.
     let mut old = serving("version: v1.33.5\nstorage: {type: kine}");
@@ -58,19 +58,21 @@ fn k0s_1_34_gets_our_agents_of_konnectivity_and_an_older_one_is_refused() {
 
 #[test]
 fn the_secret_of_the_proxy_stays_until_no_pod_mounts_it() {
-    let mut seen =
+    let mut observed =
         serving(&format!("version: v1.36.3\n{INGRESS}\npersistence: {{type: hostPath, hostPath: /d}}"));
-    let controller = Some(seen.origin.uid.clone());
-    let secret: Seen<SecretFact> = Seen { name: "one-ingress-haproxy".into(), controller, ..Seen::default() };
-    seen.secrets.push(secret);
-    seen.spec.ingress = None;
-    let deletes =
-        |seen: &Observed| effects(&plan(seen)).contains(&"delete Secret one-ingress-haproxy".to_owned());
-    assert!(!deletes(&seen));
-    let next = plan(&seen);
-    let seen = after(seen, &next);
-    assert!(!deletes(&seen), "the pod has the former template");
-    assert!(deletes(&running(seen)));
+    let controller = Some(observed.origin.uid.clone());
+    let secret: Object<SecretFact> =
+        Object { name: "one-ingress-haproxy".into(), controller, ..Object::default() };
+    observed.secrets.push(secret);
+    observed.spec.ingress = None;
+    let deletes = |observed: &Observed| {
+        effects(&plan(observed)).contains(&"delete Secret one-ingress-haproxy".to_owned())
+    };
+    assert!(!deletes(&observed));
+    let next = plan(&observed);
+    let observed = after(observed, &next);
+    assert!(!deletes(&observed), "the pod has the former template");
+    assert!(deletes(&running(observed)));
 }
 
 fn cluster(name: &str, second: u32, wants: &str, holds: &[&str]) -> HostedCluster {
@@ -138,61 +140,62 @@ fn clusters_that_neither_claim_nor_route_a_host_name_do_not_decide_its_owner() {
 }
 
 /// The observation has the Ingress that its plan applies.
-fn with_its_ingress(mut seen: Observed) -> Observed {
+fn with_its_ingress(mut observed: Observed) -> Observed {
     let fact = crate::cluster::model::routes::route(
-        serde_json::from_value(applied(&seen, ("Ingress", "kmc-one"))).unwrap(),
+        serde_json::from_value(applied(&observed, ("Ingress", "kmc-one"))).unwrap(),
     )
     .unwrap();
-    seen.routes.objects = vec![Seen { name: "kmc-one".into(), fact, ..Seen::default() }];
-    seen
+    observed.routes.objects = vec![Object { name: "kmc-one".into(), fact, ..Object::default() }];
+    observed
 }
 
-fn routed_hosts(seen: &Observed) -> Vec<String> {
-    let ingress = applied(seen, ("Ingress", "kmc-one"));
+fn routed_hosts(observed: &Observed) -> Vec<String> {
+    let ingress = applied(observed, ("Ingress", "kmc-one"));
     let rules = ingress["spec"]["rules"].as_array().into_iter().flatten();
     rules.map(|rule| rule["host"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
 fn h38_a_former_host_name_is_served_until_ten_minutes_after_the_pods_have_moved() {
-    let mut seen = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
-    seen.secrets.push(Seen {
+    let mut observed = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
+    observed.secrets.push(Object {
         name: "one-ingress-haproxy".into(),
         controller: Some("uid-1".into()),
-        ..Seen::default()
+        ..Object::default()
     });
-    seen.spec.ingress.as_mut().unwrap().api_host = "new.example.com".into();
-    let writes_proxy = |seen: &Observed| effects(&plan(seen)).contains(&"WriteWorkerProxy".to_owned());
-    assert_eq!(routed_hosts(&seen), ["new.example.com", "agents.example.com", "api.example.com"]);
-    assert!(!writes_proxy(&seen), "the pod has no certificate for the new name");
+    observed.spec.ingress.as_mut().unwrap().api_host = "new.example.com".into();
+    let writes_proxy =
+        |observed: &Observed| effects(&plan(observed)).contains(&"WriteWorkerProxy".to_owned());
+    assert_eq!(routed_hosts(&observed), ["new.example.com", "agents.example.com", "api.example.com"]);
+    assert!(!writes_proxy(&observed), "the pod has no certificate for the new name");
 
-    let next = plan(&seen);
-    let mut seen = running(after(with_its_ingress(seen), &next));
-    assert!(writes_proxy(&seen));
-    seen.status = plan(&seen).status.unwrap();
-    assert_eq!(seen.status.routing.as_ref().unwrap().host_names.len(), 3);
-    seen.now += SignedDuration::from_mins(9);
-    assert_eq!(routed_hosts(&seen).len(), 3);
-    seen.now += SignedDuration::from_mins(1);
-    assert_eq!(routed_hosts(&seen), ["new.example.com", "agents.example.com"]);
+    let next = plan(&observed);
+    let mut observed = running(after(with_its_ingress(observed), &next));
+    assert!(writes_proxy(&observed));
+    observed.status = plan(&observed).status.unwrap();
+    assert_eq!(observed.status.routing.as_ref().unwrap().host_names.len(), 3);
+    observed.now += SignedDuration::from_mins(9);
+    assert_eq!(routed_hosts(&observed).len(), 3);
+    observed.now += SignedDuration::from_mins(1);
+    assert_eq!(routed_hosts(&observed), ["new.example.com", "agents.example.com"]);
 }
 
 #[test]
 fn h40_a_cluster_that_has_lost_a_host_name_removes_it_from_its_routes() {
-    let mut seen = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
-    seen.routes.forbidden = vec!["api.example.com".into()];
-    assert_eq!(routed_hosts(&seen), ["agents.example.com"]);
-    assert_eq!(plan(&seen).status.unwrap().routing.unwrap().host_names, ["agents.example.com"]);
-    seen.routes.obstacle =
+    let mut observed = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
+    observed.routes.forbidden = vec!["api.example.com".into()];
+    assert_eq!(routed_hosts(&observed), ["agents.example.com"]);
+    assert_eq!(plan(&observed).status.unwrap().routing.unwrap().host_names, ["agents.example.com"]);
+    observed.routes.obstacle =
         Some(Obstacle::HostTaken(ValidationError::new("spec.ingress.apiHost", "", "taken")));
-    assert_eq!(effects(&plan(&seen)), ["delete Ingress kmc-one"], "without a last valid spec");
+    assert_eq!(effects(&plan(&observed)), ["delete Ingress kmc-one"], "without a last valid spec");
 }
 
 #[test]
 fn h40_a_running_cluster_moves_only_after_a_handshake_has_passed_or_if_the_user_says_so() {
-    let mut seen = serving("version: v1.36.3\nstorage: {type: kine}");
-    seen.routes.next = Some(Box::new(with_spec(INGRESS).spec));
-    assert!(routing::why_not_move(&seen).is_some(), "before any handshake");
+    let mut observed = serving("version: v1.36.3\nstorage: {type: kine}");
+    observed.routes.next = Some(Box::new(with_spec(INGRESS).spec));
+    assert!(routing::why_not_move(&observed).is_some(), "before any handshake");
     let former = RoutingStatus { checked: Some("of other routes".into()), ..RoutingStatus::default() };
     let early = Attempt::after(None, Some(&former), String::new(), Handshake::Passed, noon());
     let later = |result| {
@@ -204,11 +207,11 @@ fn h40_a_running_cluster_moves_only_after_a_handshake_has_passed_or_if_the_user_
         (later(Handshake::Broken), true),
         (later(Handshake::Unreachable), true),
     ] {
-        seen.routes.attempt = Some(attempt);
-        assert_eq!(routing::why_not_move(&seen).is_some(), waits, "{:?}", seen.routes.attempt);
+        observed.routes.attempt = Some(attempt);
+        assert_eq!(routing::why_not_move(&observed).is_some(), waits, "{:?}", observed.routes.attempt);
     }
-    seen.origin.annotations.insert("k0smotron.io/skip-route-check".into(), "true".into());
-    assert_eq!(routing::why_not_move(&seen), None);
+    observed.origin.annotations.insert("k0smotron.io/skip-route-check".into(), "true".into());
+    assert_eq!(routing::why_not_move(&observed), None);
 }
 
 #[test]
@@ -256,15 +259,15 @@ fn h40_a_route_counts_if_one_of_its_gateways_accepts_it() {
 
 #[test]
 fn all_addresses_of_a_load_balancer_are_in_the_certificate_and_only_a_second_family_restarts_pods() {
-    let mut seen = exposed(with_keys(with_spec("version: v1.36.3\nservice: {type: LoadBalancer}")));
-    seen.services[0].fact.cluster_ips.push("fd96::a".into());
+    let mut observed = exposed(with_keys(with_spec("version: v1.36.3\nservice: {type: LoadBalancer}")));
+    observed.services[0].fact.cluster_ips.push("fd96::a".into());
     let mut revision_with = |balancers: &[&str]| {
-        seen.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
-        let sans = config(&seen)["api"]["sans"].clone();
+        observed.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
+        let sans = config(&observed)["api"]["sans"].clone();
         assert!(balancers.iter().all(|address| sans.as_array().unwrap().contains(&json!(address))), "{sans}");
-        let next = plan(&seen);
-        seen = after(seen.clone(), &next);
-        seen.control_plane.as_ref().unwrap().fact.template()
+        let next = plan(&observed);
+        observed = after(observed.clone(), &next);
+        observed.control_plane.as_ref().unwrap().fact.template()
     };
     let first = revision_with(&["192.0.2.7"]);
     assert_eq!(revision_with(&["192.0.2.7", "192.0.2.8"]), first);
@@ -277,25 +280,25 @@ fn all_addresses_of_a_load_balancer_are_in_the_certificate_and_only_a_second_fam
 
 #[test]
 fn a_second_family_does_not_restart_a_pod_that_has_the_only_copy_of_the_data() {
-    let mut seen = exposed(with_keys(with_spec(
+    let mut observed = exposed(with_keys(with_spec(
         "version: v1.36.3\nstorage: {type: kine}\npersistence: {type: emptyDir}\nservice: {type: LoadBalancer}",
     )));
-    seen.services[0].fact.cluster_ips.push("fd96::a".into());
-    seen.services[0].fact.balancers.push("192.0.2.7".into());
-    let first = plan(&seen);
-    let mut seen = after(seen, &first);
-    seen.services[0].fact.balancers.push("2001:db8::7".into());
-    let template = &applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["template"];
-    assert_eq!(*template, seen.control_plane.unwrap().fact.template());
+    observed.services[0].fact.cluster_ips.push("fd96::a".into());
+    observed.services[0].fact.balancers.push("192.0.2.7".into());
+    let first = plan(&observed);
+    let mut observed = after(observed, &first);
+    observed.services[0].fact.balancers.push("2001:db8::7".into());
+    let template = &applied(&observed, ("StatefulSet", "kmc-one"))["spec"]["template"];
+    assert_eq!(*template, observed.control_plane.unwrap().fact.template());
 }
 
 #[test]
 fn h60_a_host_name_that_is_only_in_the_recorded_spec_has_not_been_admitted() {
-    let mut seen = with_spec(INGRESS);
+    let mut observed = with_spec(INGRESS);
     let (asking, other) =
-        (HostedCluster::new("one", seen.spec.clone()), HostedCluster::new("one", with_spec("{}").spec));
-    assert!(routing::was_admitted(&seen, &asking, "api.example.com"));
-    assert!(!routing::was_admitted(&seen, &other, "api.example.com"));
-    seen.status.routing = routing::status(&seen, None);
-    assert!(routing::was_admitted(&seen, &other, "api.example.com"));
+        (HostedCluster::new("one", observed.spec.clone()), HostedCluster::new("one", with_spec("{}").spec));
+    assert!(routing::was_admitted(&observed, &asking, "api.example.com"));
+    assert!(!routing::was_admitted(&observed, &other, "api.example.com"));
+    observed.status.routing = routing::status(&observed, None);
+    assert!(routing::was_admitted(&observed, &other, "api.example.com"));
 }

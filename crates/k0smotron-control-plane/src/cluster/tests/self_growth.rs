@@ -29,18 +29,18 @@ fn of_sqlite(max: &str) -> String {
 
 /// A settled cluster whose PVCs ask for and have these sizes.
 fn with_claims(spec: &str, requested: &str, capacity: &str) -> Observed {
-    let mut seen = settled(spec);
-    if seen.etcd.is_none() {
+    let mut observed = settled(spec);
+    if observed.etcd.is_none() {
         let fact = ClaimFact { phase: "Bound".into(), ..ClaimFact::default() };
-        seen.claims.push(named(&seen, "kmc-one-kmc-one-0", fact));
+        observed.claims.push(named(&observed, "kmc-one-kmc-one-0", fact));
     }
-    for claim in &mut seen.claims {
+    for claim in &mut observed.claims {
         (claim.fact.requested, claim.fact.capacity) = (requested.into(), capacity.into());
     }
-    if let Some(set) = &mut seen.etcd {
-        set.created = seen.etcd_pods[0].created;
+    if let Some(set) = &mut observed.etcd {
+        set.created = observed.etcd_pods[0].created;
     }
-    seen
+    observed
 }
 
 /// Three members on volumes of this size, with a database of these MiB.
@@ -48,22 +48,22 @@ fn etcd(persistence: &str, volume: &str, sizes: [u64; 3]) -> Observed {
     measured(with_claims(&of_etcd(persistence), volume, volume), sizes)
 }
 
-fn measured(mut seen: Observed, [total, in_use, quota]: [u64; 3]) -> Observed {
+fn measured(mut observed: Observed, [total, in_use, quota]: [u64; 3]) -> Observed {
     let size = DatabaseSize { total: total << 20, in_use: in_use << 20, quota: quota << 20 };
     let member = Database { pod: "kmc-one-etcd-0".into(), size, leader: false, full: false };
-    seen.space.usage = space::of_etcd(&seen, &[member]);
-    seen
+    observed.space.usage = space::of_etcd(&observed, &[member]);
+    observed
 }
 
-fn with_sqlite(mut seen: Observed, size: u64) -> Observed {
-    let limit = space::sqlite_limit(&seen).unwrap();
-    seen.space.usage = Some(Usage { size: size << 20, limit, ..Usage::default() });
-    seen
+fn with_sqlite(mut observed: Observed, size: u64) -> Observed {
+    let limit = space::sqlite_limit(&observed).unwrap();
+    observed.space.usage = Some(Usage { size: size << 20, limit, ..Usage::default() });
+    observed
 }
 
 /// The distinct values that the plan patches in at this path.
-fn patched(seen: &Observed, path: &str) -> String {
-    let next = plan(seen);
+fn patched(observed: &Observed, path: &str) -> String {
+    let next = plan(observed);
     let mut all: Vec<_> = next
         .all_effects()
         .filter_map(|effect| match effect {
@@ -75,25 +75,25 @@ fn patched(seen: &Observed, path: &str) -> String {
     all.join(" ")
 }
 
-fn requests(seen: &Observed) -> String {
-    patched(seen, "/spec/resources/requests/storage")
+fn requests(observed: &Observed) -> String {
+    patched(observed, "/spec/resources/requests/storage")
 }
 
-fn records(seen: &Observed) -> String {
-    patched(seen, "/metadata/annotations/k0smotron.io~1grown-size")
+fn records(observed: &Observed) -> String {
+    patched(observed, "/metadata/annotations/k0smotron.io~1grown-size")
 }
 
-fn restarts(seen: &Observed) -> bool {
-    effects(&plan(seen)).iter().any(|effect| effect.starts_with("delete Pod"))
+fn restarts(observed: &Observed) -> bool {
+    effects(&plan(observed)).iter().any(|effect| effect.starts_with("delete Pod"))
 }
 
 /// The volumes have grown from 1Gi to 2Gi, and the StatefulSet was replaced a moment ago.
 fn grown(more: &str) -> Observed {
-    let mut seen = with_claims(&format!("{}\n{more}", of_etcd("size: 2Gi")), "2Gi", "2Gi");
-    seen.spec.storage = with_spec(&of_etcd("size: 1Gi, maxSize: 8Gi")).spec.storage;
-    seen.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
-    seen.etcd.as_mut().unwrap().created = Some(seen.now);
-    seen
+    let mut observed = with_claims(&format!("{}\n{more}", of_etcd("size: 2Gi")), "2Gi", "2Gi");
+    observed.spec.storage = with_spec(&of_etcd("size: 1Gi, maxSize: 8Gi")).spec.storage;
+    observed.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    observed.etcd.as_mut().unwrap().created = Some(observed.now);
+    observed
 }
 
 #[test]
@@ -121,11 +121,11 @@ fn h127_volumes_double_when_etcd_has_used_half_of_its_space() {
 
 #[test]
 fn h128_a_replaced_manifest_keeps_the_size_to_which_volumes_have_grown_by_default() {
-    let mut seen = measured(grown(""), [200, 200, 597]);
-    seen.spec.storage = with_spec(&of_etcd("size: 1100Mi")).spec.storage;
-    seen.origin.annotations.remove(GROWN_SIZE);
-    assert_eq!(condition(&plan(&seen), "Reconciled").status, ConditionStatus::True);
-    assert_eq!(records(&seen), "2Gi");
+    let mut observed = measured(grown(""), [200, 200, 597]);
+    observed.spec.storage = with_spec(&of_etcd("size: 1100Mi")).spec.storage;
+    observed.origin.annotations.remove(GROWN_SIZE);
+    assert_eq!(condition(&plan(&observed), "Reconciled").status, ConditionStatus::True);
+    assert_eq!(records(&observed), "2Gi");
 }
 
 #[test]
@@ -147,24 +147,27 @@ fn h127_a_maximum_restarts_no_pod() {
 #[test]
 fn h127_a_database_that_may_grow_is_measured_before_it_can_fill_up() {
     let seconds = |max, volume| {
-        let seen = with_sqlite(with_claims(&of_sqlite(max), volume, volume), 48);
-        space::next_measurement(&seen, seen.space.usage).unwrap().duration_since(seen.now).as_secs()
+        let observed = with_sqlite(with_claims(&of_sqlite(max), volume, volume), 48);
+        space::next_measurement(&observed, observed.space.usage)
+            .unwrap()
+            .duration_since(observed.now)
+            .as_secs()
     };
     assert_eq!([seconds("8Gi", "1Gi"), seconds("8Gi", "4Gi"), seconds("1Gi", "1Gi")], [100, 300, 300]);
 }
 
 #[test]
 fn h127_a_refusal_and_the_maximum_are_reported_with_their_remedies() {
-    let message = |seen: &Observed| condition(&plan(seen), "StorageAvailable").message.clone();
-    let mut seen = etcd("maxSize: 8Gi", "1Gi", [170, 170, 239]);
-    assert!(message(&seen).contains("it is getting more space"));
-    seen.refused_expansions.push(RefusedExpansion {
+    let message = |observed: &Observed| condition(&plan(observed), "StorageAvailable").message.clone();
+    let mut observed = etcd("maxSize: 8Gi", "1Gi", [170, 170, 239]);
+    assert!(message(&observed).contains("it is getting more space"));
+    observed.refused_expansions.push(RefusedExpansion {
         set: "kmc-one-etcd".into(),
         field: "spec.storage.etcd.persistence.size".into(),
         message: "the class forbids it".into(),
     });
-    assert!(requests(&seen).is_empty() && message(&seen).contains("its volumes cannot grow"));
-    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "ExpansionNotAllowed");
+    assert!(requests(&observed).is_empty() && message(&observed).contains("its volumes cannot grow"));
+    assert_eq!(condition(&plan(&observed), "Reconciled").reason, "ExpansionNotAllowed");
     let at_the_end = etcd("maxSize: 2Gi", "2Gi", [450, 450, 597]);
     assert!(message(&at_the_end).contains("raise spec.storage.etcd.persistence.maxSize"));
     assert!(self_growth::to_record(&at_the_end).unwrap().1.contains("cannot grow further unless you raise"));
@@ -175,13 +178,13 @@ fn h127_a_refusal_and_the_maximum_are_reported_with_their_remedies() {
 
 #[test]
 fn h128_a_step_goes_on_without_a_measurement_and_is_recorded_when_all_volumes_have_taken_it() {
-    let mut seen = with_claims(&of_etcd("maxSize: 8Gi"), "1Gi", "1Gi");
-    (seen.claims[0].fact.requested, seen.claims[0].fact.capacity) = ("2Gi".into(), "2Gi".into());
-    assert_eq!((requests(&seen), records(&seen)), ("2Gi".into(), String::new()));
-    let mut seen = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "2Gi");
-    assert_eq!((records(&seen), plan(&seen).step), ("2Gi".into(), "ReplaceStatefulSet"));
-    seen.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
-    assert_eq!(records(&seen), "");
+    let mut observed = with_claims(&of_etcd("maxSize: 8Gi"), "1Gi", "1Gi");
+    (observed.claims[0].fact.requested, observed.claims[0].fact.capacity) = ("2Gi".into(), "2Gi".into());
+    assert_eq!((requests(&observed), records(&observed)), ("2Gi".into(), String::new()));
+    let mut observed = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "2Gi");
+    assert_eq!((records(&observed), plan(&observed).step), ("2Gi".into(), "ReplaceStatefulSet"));
+    observed.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    assert_eq!(records(&observed), "");
 }
 
 #[test]
@@ -194,12 +197,12 @@ fn h128_no_later_setting_shrinks_grown_volumes() {
         ("size: 3Gi, maxSize: 8Gi", "3Gi"),
         ("size: 10Gi, maxSize: 8Gi", "10Gi"),
     ] {
-        let mut seen = grown("");
-        seen.spec = with_spec(&of_etcd(persistence)).spec;
-        let next = plan(&seen);
+        let mut observed = grown("");
+        observed.spec = with_spec(&of_etcd(persistence)).spec;
+        let next = plan(&observed);
         let reconciled = condition(&next, "Reconciled");
         assert_eq!((reconciled.status, &*reconciled.message), (ConditionStatus::True, ""), "{persistence}");
-        assert_eq!(requests(&seen), expected, "{persistence}");
+        assert_eq!(requests(&observed), expected, "{persistence}");
         assert_eq!(next.step == "Settled", expected.is_empty(), "{persistence}");
     }
 }
@@ -211,7 +214,7 @@ fn h128_a_lower_maximum_takes_back_a_request_that_the_provider_has_not_met() {
 
 #[test]
 fn h128_new_volumes_get_the_size_of_the_annotation_or_of_kept_pvcs() {
-    let size = |seen: &Observed| new_volume::capacity(seen, &wanted(seen)).unwrap() >> 30;
+    let size = |observed: &Observed| new_volume::capacity(observed, &wanted(observed)).unwrap() >> 30;
     for spec in [of_etcd("maxSize: 8Gi"), of_sqlite("8Gi")] {
         let kept = Observed { etcd: None, control_plane: None, ..with_claims(&spec, "4Gi", "4Gi") };
         assert_eq!(size(&kept), 4);
@@ -231,11 +234,11 @@ fn h128_a_new_cluster_gets_a_volume_that_fits_its_snapshot() {
         "size": 600 << 20, "storage": "etcd", "version": "v1.36.3+k0s.2", "dataID": "d", "sealedKeys": "",
     });
     for (max, expected) in [("8Gi", 4), ("2Gi", 2), ("1Gi", 1), ("0", 4)] {
-        let mut seen =
+        let mut observed =
             with_spec(&format!("{}\nrestore: {{snapshot: old}}", of_etcd(&format!("maxSize: {max}"))));
         let spec = serde_json::from_value(json!({"clusterName": "other", "stored": stored})).unwrap();
-        seen.recovery.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
-        assert_eq!(new_volume::capacity(&seen, &wanted(&seen)), Some(expected << 30));
+        observed.recovery.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
+        assert_eq!(new_volume::capacity(&observed, &wanted(&observed)), Some(expected << 30));
     }
 }
 
@@ -254,32 +257,32 @@ fn h129_members_restart_for_their_quota_at_once_and_outside_the_window_before_et
 fn h129_a_member_whose_probe_fails_is_not_restarted_for_space_while_another_one_starts() {
     let mut pending = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "1Gi");
     pending.claims[0].fact.file_system_pending = Some(pending.now);
-    for seen in [grown(""), pending] {
-        let mut seen = measured(seen, [170, 170, 239]);
-        (seen.etcd_pods[2].created, seen.etcd_pods[2].fact.ready_since) = (Some(seen.now), None);
-        seen.etcd_pods[0].fact.ready_since = None;
-        assert!(!restarts(&seen));
+    for observed in [grown(""), pending] {
+        let mut observed = measured(observed, [170, 170, 239]);
+        (observed.etcd_pods[2].created, observed.etcd_pods[2].fact.ready_since) = (Some(observed.now), None);
+        observed.etcd_pods[0].fact.ready_since = None;
+        assert!(!restarts(&observed));
     }
 }
 
 #[test]
 fn h129_a_database_at_its_maximum_keeps_to_the_window() {
-    let mut seen = measured(
+    let mut observed = measured(
         with_claims(&format!("{}\n{CLOSED}", of_etcd("maxSize: 1Gi")), "1Gi", "1Gi"),
         [200, 200, 239],
     );
-    seen.etcd.as_mut().unwrap().fact.update_revision = "next".into();
-    assert!(!restarts(&seen));
+    observed.etcd.as_mut().unwrap().fact.update_revision = "next".into();
+    assert!(!restarts(&observed));
 }
 
 #[test]
 fn h129_a_file_system_that_grows_only_when_mounted_does_not_wait_for_the_window() {
     let pending = |spec: String, minutes| {
-        let mut seen = with_claims(&format!("{spec}\n{CLOSED}"), "2Gi", "1Gi");
-        let since = seen.now;
-        seen.claims.iter_mut().for_each(|claim| claim.fact.file_system_pending = Some(since));
-        seen.now += SignedDuration::from_mins(minutes);
-        seen
+        let mut observed = with_claims(&format!("{spec}\n{CLOSED}"), "2Gi", "1Gi");
+        let since = observed.now;
+        observed.claims.iter_mut().for_each(|claim| claim.fact.file_system_pending = Some(since));
+        observed.now += SignedDuration::from_mins(minutes);
+        observed
     };
     assert!(restarts(&measured(pending(of_etcd("maxSize: 8Gi"), 0), [170, 170, 239])));
     assert!(!restarts(&measured(pending(of_etcd("maxSize: 8Gi"), 3), [130, 130, 239])));
@@ -291,23 +294,23 @@ fn h129_a_file_system_that_grows_only_when_mounted_does_not_wait_for_the_window(
 #[test]
 fn h157_the_default_growth_restarts_no_pod_and_is_no_error_until_space_is_short() {
     for (size, is_short) in [(130, false), (180, true)] {
-        let mut seen = etcd("size: 1Gi", "1Gi", [size, size, 239]);
+        let mut observed = etcd("size: 1Gi", "1Gi", [size, size, 239]);
         let field = "spec.storage.etcd.persistence.size".to_owned();
-        seen.refused_expansions.push(RefusedExpansion {
+        observed.refused_expansions.push(RefusedExpansion {
             set: "kmc-one-etcd".into(),
             field,
             message: "no".into(),
         });
-        assert_eq!(condition(&plan(&seen), "Reconciled").reason == "ExpansionNotAllowed", is_short);
+        assert_eq!(condition(&plan(&observed), "Reconciled").reason == "ExpansionNotAllowed", is_short);
 
-        let mut seen = etcd("size: 1Gi", "2Gi", [size, size, 239]);
-        seen.etcd.as_mut().unwrap().created = Some(seen.now);
-        assert_eq!(space::restarts(&seen).count() > 0, is_short);
+        let mut observed = etcd("size: 1Gi", "2Gi", [size, size, 239]);
+        observed.etcd.as_mut().unwrap().created = Some(observed.now);
+        assert_eq!(space::restarts(&observed).count() > 0, is_short);
     }
 }
 
 #[test]
 fn h157_the_default_leaves_volumes_alone_that_a_user_has_enlarged() {
-    let seen = measured(with_claims(ETCD, "10Gi", "1Gi"), [20, 20, 239]);
-    assert_eq!((self_growth::size(&seen), self_growth::to_record(&seen)), (None, None));
+    let observed = measured(with_claims(ETCD, "10Gi", "1Gi"), [20, 20, 239]);
+    assert_eq!((self_growth::size(&observed), self_growth::to_record(&observed)), (None, None));
 }

@@ -4,7 +4,7 @@ use cluster_api::ValidationError;
 use workload::Reach;
 
 use super::world::{after, serving};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::model::wanted::{Running, Wanted};
@@ -23,24 +23,25 @@ pub fn condition<'a>(plan: &'a ClusterPlan, type_: &str) -> &'a reconcile::Condi
 
 /// A cluster with this spec for which nothing is to do.
 pub fn settled(spec: &str) -> Observed {
-    let mut seen = serving(spec);
-    let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap();
+    let mut observed = serving(spec);
+    let wanted =
+        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap();
     let (_, digest) = dynamic_part(&wanted);
-    seen.pushed = Some(api::hosted::DynamicConfigStatus {
+    observed.pushed = Some(api::hosted::DynamicConfigStatus {
         digest,
         workload_uid: Some("workload".into()),
         agent_port: None,
     });
-    seen.status.ready_replicas = Some(1);
-    if seen.etcd.is_some() {
-        seen.members = Some(Reach::Yes(three_members()));
+    observed.status.ready_replicas = Some(1);
+    if observed.etcd.is_some() {
+        observed.members = Some(Reach::Yes(three_members()));
         for _ in 0..2 {
-            let next = plan(&seen);
-            seen = after(seen, &next);
+            let next = plan(&observed);
+            observed = after(observed, &next);
         }
-        seen.members = None;
+        observed.members = None;
     }
-    seen
+    observed
 }
 
 /// The answer of etcd if all three members have started.
@@ -61,9 +62,9 @@ pub fn last_valid(errors: Vec<ValidationError>) -> FollowedSpec {
 }
 
 /// The same observation so many seconds later.
-pub fn later(mut seen: Observed, seconds: i64) -> Observed {
-    seen.now += jiff::SignedDuration::from_secs(seconds);
-    seen
+pub fn later(mut observed: Observed, seconds: i64) -> Observed {
+    observed.now += jiff::SignedDuration::from_secs(seconds);
+    observed
 }
 
 /// The same with a time to live, so that no safeguard keeps a pod with sqlite on an emptyDir.
@@ -72,7 +73,7 @@ pub fn disposable(spec: &str) -> Observed {
 }
 
 /// Gives a StatefulSet the pod template that another release has built from the same inputs.
-pub(super) fn store_template(set: &mut Seen<SetFact>, template: String) {
+pub(super) fn store_template(set: &mut Object<SetFact>, template: String) {
     set.annotations.insert(RENDERED.into(), k0s::digest(&serde_json::from_str(&template).unwrap()));
     set.fact.template = template;
 }

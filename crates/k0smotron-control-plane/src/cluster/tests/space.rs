@@ -13,31 +13,31 @@ use crate::cluster::plan::plan;
 use crate::cluster::rules::storage::space;
 
 fn on_one_gibibyte() -> Observed {
-    let mut seen = settled(ETCD);
-    seen.claims.iter_mut().for_each(|claim| claim.fact.capacity = "1Gi".into());
-    seen.etcd.as_mut().unwrap().created = seen.etcd_pods[0].created;
-    seen
+    let mut observed = settled(ETCD);
+    observed.claims.iter_mut().for_each(|claim| claim.fact.capacity = "1Gi".into());
+    observed.etcd.as_mut().unwrap().created = observed.etcd_pods[0].created;
+    observed
 }
 
-fn measured(mut seen: Observed, [total, in_use, quota]: [u64; 3], full: bool) -> Observed {
+fn measured(mut observed: Observed, [total, in_use, quota]: [u64; 3], full: bool) -> Observed {
     let size = DatabaseSize { total: total << 20, in_use: in_use << 20, quota: quota << 20 };
     let all: Vec<_> =
         (0..3).map(|n| Database { pod: format!("kmc-one-etcd-{n}"), size, leader: n == 2, full }).collect();
-    seen.space.usage = space::of_etcd(&seen, &all);
-    seen.databases = space::needs_relief(&seen).then_some(Reach::Yes(all));
-    seen
+    observed.space.usage = space::of_etcd(&observed, &all);
+    observed.databases = space::needs_relief(&observed).then_some(Reach::Yes(all));
+    observed
 }
 
-fn does(seen: &Observed, what: &str) -> bool {
-    effects(&plan(seen)).iter().any(|effect| effect.starts_with(what))
+fn does(observed: &Observed, what: &str) -> bool {
+    effects(&plan(observed)).iter().any(|effect| effect.starts_with(what))
 }
 
 #[test]
 fn a_stateful_set_that_is_created_again_derives_its_quota_if_the_data_fits() {
     for (size, derives) in [(100, true), (300, false)] {
-        let seen = Observed { etcd: None, ..measured(on_one_gibibyte(), [size, size, 2048], false) };
+        let observed = Observed { etcd: None, ..measured(on_one_gibibyte(), [size, size, 2048], false) };
         assert_eq!(
-            changed(seen, ETCD).etcd.unwrap().fact.template.contains("--quota-backend-bytes"),
+            changed(observed, ETCD).etcd.unwrap().fact.template.contains("--quota-backend-bytes"),
             derives
         );
     }
@@ -65,12 +65,12 @@ fn the_quota_follows_the_real_size_of_the_volume() {
 
 #[test]
 fn an_existing_etcd_keeps_its_quota_and_is_warned_by_its_volume() {
-    let mut seen = on_one_gibibyte();
-    let set = &mut seen.etcd.as_mut().unwrap().fact;
+    let mut observed = on_one_gibibyte();
+    let set = &mut observed.etcd.as_mut().unwrap().fact;
     set.template = set.template.replace("df -Pk", "");
-    assert!(!space::fits_quota(&changed(seen.clone(), &format!("{ETCD}\nserviceAccount: other"))));
-    assert_eq!(space::problem(&measured(seen.clone(), [200, 200, 2048], false)), None);
-    let next = plan(&measured(seen, [210, 10, 2048], false));
+    assert!(!space::fits_quota(&changed(observed.clone(), &format!("{ETCD}\nserviceAccount: other"))));
+    assert_eq!(space::problem(&measured(observed.clone(), [200, 200, 2048], false)), None);
+    let next = plan(&measured(observed, [210, 10, 2048], false));
     assert!(
         !next.disruptive
             && condition(&next, "StorageAvailable").message.contains("288 MiB; it is getting more space")
@@ -81,31 +81,32 @@ fn an_existing_etcd_keeps_its_quota_and_is_warned_by_its_volume() {
 fn free_space_is_reclaimed_before_and_after_etcd_is_full() {
     assert!(!does(&measured(on_one_gibibyte(), [200, 190, 239], false), "Defragment"));
     assert!(does(&measured(on_one_gibibyte(), [200, 20, 239], false), "Defragment"));
-    let mut seen = measured(on_one_gibibyte(), [240, 240, 239], true);
-    assert!(does(&seen, "Compact") && condition(&plan(&seen), "StorageAvailable").reason == "Full");
-    seen.space.compacted = Some((seen.now, false));
-    assert!(!does(&seen, "Compact") && !does(&seen, "Defragment") && !does(&seen, "Disarm"));
-    seen.space.compacted = Some((seen.now, true));
-    assert!(does(&seen, "Defragment"));
-    seen.defragmented = seen.etcd_pods.iter().map(|pod| pod.name.clone()).collect();
-    assert!(does(&measured(seen, [100, 100, 239], true), "Disarm"));
+    let mut observed = measured(on_one_gibibyte(), [240, 240, 239], true);
+    assert!(does(&observed, "Compact") && condition(&plan(&observed), "StorageAvailable").reason == "Full");
+    observed.space.compacted = Some((observed.now, false));
+    assert!(!does(&observed, "Compact") && !does(&observed, "Defragment") && !does(&observed, "Disarm"));
+    observed.space.compacted = Some((observed.now, true));
+    assert!(does(&observed, "Defragment"));
+    observed.defragmented = observed.etcd_pods.iter().map(|pod| pod.name.clone()).collect();
+    assert!(does(&measured(observed, [100, 100, 239], true), "Disarm"));
 }
 
 #[test]
 fn members_restart_for_a_larger_volume_once_they_need_it() {
-    let mut seen = on_one_gibibyte();
-    assert!(!does(&measured(seen.clone(), [200, 200, 239], false), "delete Pod"));
-    seen.etcd.as_mut().unwrap().created = Some(seen.now);
-    assert!(!does(&measured(seen.clone(), [20, 20, 239], false), "delete Pod"));
-    assert!(!does(&measured(seen.clone(), [239, 239, 910], true), "delete Pod"));
-    assert!(does(&measured(seen, [200, 200, 239], false), "delete Pod kmc-one-etcd"));
+    let mut observed = on_one_gibibyte();
+    assert!(!does(&measured(observed.clone(), [200, 200, 239], false), "delete Pod"));
+    observed.etcd.as_mut().unwrap().created = Some(observed.now);
+    assert!(!does(&measured(observed.clone(), [20, 20, 239], false), "delete Pod"));
+    assert!(!does(&measured(observed.clone(), [239, 239, 910], true), "delete Pod"));
+    assert!(does(&measured(observed, [200, 200, 239], false), "delete Pod kmc-one-etcd"));
 }
 
 #[test]
 fn a_member_that_has_restarted_is_measured_at_once() {
-    let mut seen = on_one_gibibyte();
-    (seen.space.asked, seen.space.again) = (Some(seen.now), space::next_measurement(&seen, None));
-    assert!(!space::is_outdated(&seen));
-    seen.etcd_pods[0].fact.ready_since = Some(seen.now);
-    assert!(space::is_outdated(&seen));
+    let mut observed = on_one_gibibyte();
+    (observed.space.asked, observed.space.again) =
+        (Some(observed.now), space::next_measurement(&observed, None));
+    assert!(!space::is_outdated(&observed));
+    observed.etcd_pods[0].fact.ready_since = Some(observed.now);
+    assert!(space::is_outdated(&observed));
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::settled::{condition, settled};
 use super::world::{applied, changed, effects, running, with_spec};
 use crate::cluster::decide::{Step, decide};
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, config_secret};
@@ -23,15 +23,15 @@ const EXTERNAL: &str =
 
 #[test]
 fn the_service_of_nats_is_not_taken_for_one_of_a_former_type() {
-    let mut seen = settled(NATS);
-    seen.services.push(Seen { name: "kmc-one-nats".into(), ..seen.services[0].clone() });
-    seen.now = "2026-06-02T00:00:00Z".parse().unwrap();
-    assert!(effects(&plan(&seen)).iter().all(|effect| !effect.starts_with("delete")));
-    assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["serviceName"], "kmc-one-nats");
+    let mut observed = settled(NATS);
+    observed.services.push(Object { name: "kmc-one-nats".into(), ..observed.services[0].clone() });
+    observed.now = "2026-06-02T00:00:00Z".parse().unwrap();
+    assert!(effects(&plan(&observed)).iter().all(|effect| !effect.starts_with("delete")));
+    assert_eq!(applied(&observed, ("StatefulSet", "kmc-one"))["spec"]["serviceName"], "kmc-one-nats");
 }
 
 fn with_both_volumes() -> Observed {
-    let mut seen = settled(NATS);
+    let mut observed = settled(NATS);
     let fact = ClaimFact {
         phase: "Bound".into(),
         requested: "1Gi".into(),
@@ -39,36 +39,36 @@ fn with_both_volumes() -> Observed {
         ..ClaimFact::default()
     };
     for name in ["nats-data-kmc-one-0", "kmc-one-kmc-one-0"] {
-        seen.claims.push(Seen { name: name.into(), fact: fact.clone(), ..Seen::default() });
+        observed.claims.push(Object { name: name.into(), fact: fact.clone(), ..Object::default() });
     }
-    seen
+    observed
 }
 
 #[test]
 fn h35_a_stateful_set_is_replaced_only_when_both_its_volumes_have_grown() {
     let larger =
         NATS.replace("type: nats", "type: nats, nats: {persistence: {size: 1Gi}}").replace("1Gi", "2Gi");
-    let mut seen = changed(with_both_volumes(), &larger);
+    let mut observed = changed(with_both_volumes(), &larger);
     for index in 0..2 {
-        let claim = &mut seen.claims[index].fact;
+        let claim = &mut observed.claims[index].fact;
         (claim.requested, claim.capacity) = ("2Gi".into(), "2Gi".into());
-        assert_eq!(matches!(decide(&Situation::of(&seen).unwrap()), Step::Replace(..)), index == 1);
+        assert_eq!(matches!(decide(&Situation::of(&observed).unwrap()), Step::Replace(..)), index == 1);
     }
 }
 
 #[test]
 fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
-    let seen = with_both_volumes();
+    let observed = with_both_volumes();
     let larger = NATS.replace("type: nats", "type: nats, nats: {persistence: {size: 2Gi}}");
-    let mut other_is_refused = changed(seen.clone(), &larger.replace("1Gi", "3Gi"));
+    let mut other_is_refused = changed(observed.clone(), &larger.replace("1Gi", "3Gi"));
     other_is_refused.refused_expansions.push(RefusedExpansion {
         set: "kmc-one".into(),
         field: "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage".into(),
         message: "its class cannot grow".into(),
     });
-    for seen in [changed(seen, &larger), other_is_refused] {
+    for observed in [changed(observed, &larger), other_is_refused] {
         let patched: Vec<_> =
-            effects(&plan(&seen)).into_iter().filter(|effect| effect.starts_with("Patch")).collect();
+            effects(&plan(&observed)).into_iter().filter(|effect| effect.starts_with("Patch")).collect();
         assert!(
             matches!(&patched[..], [one] if one.contains("nats-data-kmc-one-0") && one.contains("2Gi")),
             "{patched:?}"
@@ -78,16 +78,18 @@ fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
 
 #[test]
 fn h36_volumes_that_a_former_cluster_with_nats_has_left_are_not_used() {
-    let mut seen = with_spec(NATS);
-    seen.claims.extend((0..3).map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() }));
-    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "VolumesOfFormerCluster");
+    let mut observed = with_spec(NATS);
+    observed
+        .claims
+        .extend((0..3).map(|n| Object { name: format!("nats-data-kmc-one-{n}"), ..Object::default() }));
+    assert_eq!(condition(&plan(&observed), "Reconciled").reason, "VolumesOfFormerCluster");
 }
 
 #[test]
 fn an_external_etcd_gets_a_prefix_with_the_namespace_and_no_pods() {
-    let seen = settled(EXTERNAL);
-    assert!(effects(&plan(&seen)).iter().all(|effect| !effect.contains("etcd")));
-    let situation = Situation::of(&seen).unwrap();
+    let observed = settled(EXTERNAL);
+    assert!(effects(&plan(&observed)).iter().all(|effect| !effect.contains("etcd")));
+    let situation = Situation::of(&observed).unwrap();
     let files = Credentials::Etcd(["ca", "certificate", "key"].map(|text| ByteString(text.into())).into());
     let secret =
         config_secret(&situation.wanted, "c", &situation.discovered().unwrap(), Some(&files)).unwrap();
@@ -97,12 +99,12 @@ fn an_external_etcd_gets_a_prefix_with_the_namespace_and_no_pods() {
 
 #[test]
 fn other_credentials_restart_the_pods_and_missing_ones_do_not() {
-    let mut seen = settled(EXTERNAL);
-    seen.source = Source::Missing("it is missing".into());
-    assert!(!plan(&changed(seen.clone(), EXTERNAL)).disruptive);
-    seen.source = Source::Known("renewed".into());
-    assert_eq!(plan(&changed(seen.clone(), EXTERNAL)).step, "Surge");
-    let in_place = changed(seen, &format!("{EXTERNAL}\nrollout: {{surge: false}}"));
+    let mut observed = settled(EXTERNAL);
+    observed.source = Source::Missing("it is missing".into());
+    assert!(!plan(&changed(observed.clone(), EXTERNAL)).disruptive);
+    observed.source = Source::Known("renewed".into());
+    assert_eq!(plan(&changed(observed.clone(), EXTERNAL)).step, "Surge");
+    let in_place = changed(observed, &format!("{EXTERNAL}\nrollout: {{surge: false}}"));
     assert_eq!(effects(&plan(&in_place)), ["delete Pod kmc-one-0"]);
 }
 
@@ -118,47 +120,51 @@ fn a_data_source_without_a_server_is_known_to_be_in_the_pod() {
 
 #[test]
 fn h36_volumes_of_nats_are_reused_only_by_as_many_replicas() {
-    let mut seen = with_spec(NATS);
-    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    let mut observed = with_spec(NATS);
+    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     for (ordinal, reason) in ["VolumesOfFormerCluster", "Reconciled"].into_iter().enumerate() {
-        seen.claims = (0..=ordinal * 2)
-            .map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() })
+        observed.claims = (0..=ordinal * 2)
+            .map(|n| Object { name: format!("nats-data-kmc-one-{n}"), ..Object::default() })
             .collect();
-        assert_eq!(condition(&plan(&seen), "Reconciled").reason, reason);
+        assert_eq!(condition(&plan(&observed), "Reconciled").reason, reason);
     }
 }
 
 #[test]
 fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
-    let mut seen = settled(NATS);
-    seen.secrets.retain(|secret| secret.name != "one-nats");
-    let is_written = |seen: &_| effects(&plan(seen)).iter().any(|effect| effect.starts_with("WriteNats"));
+    let mut observed = settled(NATS);
+    observed.secrets.retain(|secret| secret.name != "one-nats");
+    let is_written =
+        |observed: &_| effects(&plan(observed)).iter().any(|effect| effect.starts_with("WriteNats"));
     assert!(
-        !is_written(&seen) && condition(&plan(&seen), "CertificatesAvailable").message.contains("one-nats")
+        !is_written(&observed)
+            && condition(&plan(&observed), "CertificatesAvailable").message.contains("one-nats")
     );
-    seen.claims.extend((0..3).map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() }));
-    seen.pods.clear();
-    assert!(is_written(&seen));
+    observed
+        .claims
+        .extend((0..3).map(|n| Object { name: format!("nats-data-kmc-one-{n}"), ..Object::default() }));
+    observed.pods.clear();
+    assert!(is_written(&observed));
 }
 
 #[test]
 fn h12_a_pod_whose_data_source_is_inside_it_is_not_deleted_for_its_certificates() {
     const SPEC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSourceSecretName: db}}";
-    let mut seen = Observed { is_disposable: true, ..settled(SPEC) };
-    seen.source = Source::InPod("digest".into());
-    seen = running(changed(seen, SPEC));
-    seen.pods[0].fact.running_since = Some(seen.now - jiff::SignedDuration::from_hours(306 * 24));
-    assert!(!plan(&seen).disruptive);
-    assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("exec timeout"));
-    seen.source = Source::Missing(String::new());
-    assert!(!plan(&seen).disruptive);
+    let mut observed = Observed { is_disposable: true, ..settled(SPEC) };
+    observed.source = Source::InPod("digest".into());
+    observed = running(changed(observed, SPEC));
+    observed.pods[0].fact.running_since = Some(observed.now - jiff::SignedDuration::from_hours(306 * 24));
+    assert!(!plan(&observed).disruptive);
+    assert!(applied(&observed, ("StatefulSet", "kmc-one")).to_string().contains("exec timeout"));
+    observed.source = Source::Missing(String::new());
+    assert!(!plan(&observed).disruptive);
 }
 
 #[test]
 fn h12_no_value_of_the_user_is_taken_for_the_time_limit_of_the_container() {
-    let mut seen = settled(&format!("{EXTERNAL}\nserviceAccount: team-26352000"));
-    seen.pods[0].fact.running_since = Some(seen.now - jiff::SignedDuration::from_hours(306 * 24));
-    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+    let mut observed = settled(&format!("{EXTERNAL}\nserviceAccount: team-26352000"));
+    observed.pods[0].fact.running_since = Some(observed.now - jiff::SignedDuration::from_hours(306 * 24));
+    assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-0"]);
 }
 
 #[test]
@@ -171,28 +177,30 @@ fn the_charts_of_a_k0s_before_1_36_are_held_at_its_start() {
 
 #[test]
 fn h12_a_container_that_nothing_restarts_is_named() {
-    let mut seen = settled("version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: emptyDir}");
-    let is_named = |seen: &_| condition(&plan(seen), "Reconciled").message.contains("restart the container");
-    assert!(!is_named(&seen));
-    let template = &mut seen.control_plane.as_mut().unwrap().fact.template;
+    let mut observed =
+        settled("version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: emptyDir}");
+    let is_named =
+        |observed: &_| condition(&plan(observed), "Reconciled").message.contains("restart the container");
+    assert!(!is_named(&observed));
+    let template = &mut observed.control_plane.as_mut().unwrap().fact.template;
     *template = template.replace("timeout 26352000 ", "");
-    assert!(is_named(&seen));
+    assert!(is_named(&observed));
 }
 
 #[test]
 fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
-    let mut seen = settled(NATS);
-    seen.spec.replicas = Some(100_000);
-    assert!(seen.spec.errors().iter().any(|error| error.to_string().contains("at most 7")));
+    let mut observed = settled(NATS);
+    observed.spec.replicas = Some(100_000);
+    assert!(observed.spec.errors().iter().any(|error| error.to_string().contains("at most 7")));
     // A recorded spec is followed without validation, and its owner can edit the record.
-    assert!(nats::config(&validation::wanted(&seen).unwrap()).len() < 2000);
+    assert!(nats::config(&validation::wanted(&observed).unwrap()).len() < 2000);
     assert_eq!(with_spec("storage: {etcd: {replicas: 100000}}").spec.etcd_replicas(), 7);
 
-    let mut seen = settled(EXTERNAL);
-    seen.spec.replicas = Some(100_000);
-    seen.followed = super::settled::last_valid(seen.spec.errors());
-    assert!(seen.spec.errors()[0].to_string().contains("at most 100"));
-    assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
+    let mut observed = settled(EXTERNAL);
+    observed.spec.replicas = Some(100_000);
+    observed.followed = super::settled::last_valid(observed.spec.errors());
+    assert!(observed.spec.errors()[0].to_string().contains("at most 100"));
+    assert_eq!(applied(&observed, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
 }
 
 #[test]
@@ -201,16 +209,16 @@ fn a_data_source_that_may_be_in_the_pod_gets_no_second_pod() {
     let scaled = format!("{SPEC}\nreplicas: 2");
     let surging = format!("{SPEC}\nrollout: {{surge: true, after: '2026-06-01T11:59:59Z'}}");
     for spec in [scaled, surging] {
-        let mut seen = settled(SPEC);
-        seen.spec = with_spec(&spec).spec;
+        let mut observed = settled(SPEC);
+        observed.spec = with_spec(&spec).spec;
         let (in_pod, missing) = (Source::InPod(String::new()), Source::Missing(String::new()));
-        for (source, replicas) in [(seen.source.clone(), 2), (missing, 1), (in_pod, 1)] {
-            seen.source = source;
+        for (source, replicas) in [(observed.source.clone(), 2), (missing, 1), (in_pod, 1)] {
+            observed.source = source;
             assert_eq!(
-                applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"],
+                applied(&observed, ("StatefulSet", "kmc-one"))["spec"]["replicas"],
                 replicas,
                 "{spec}: {:?}",
-                seen.source
+                observed.source
             );
         }
     }

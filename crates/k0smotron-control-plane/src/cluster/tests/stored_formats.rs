@@ -8,7 +8,7 @@ use serde_json::{Value, from_str, from_value, json};
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{applied, exposed, with_keys, with_spec};
-use crate::cluster::model::facts::{SecretFact, Seen, SetFact, config_secret};
+use crate::cluster::model::facts::{Object, SecretFact, SetFact, config_secret};
 use crate::cluster::model::quorum::Stage;
 use crate::cluster::model::record::Record;
 use crate::cluster::objects::script::restarts_itself;
@@ -20,10 +20,10 @@ use crate::cluster::rules::storage::kept_cas;
 /// Other values would restart all pods. The image is a default of the CRD, so it is in stored specs.
 #[test]
 fn h28_annotations_and_selectors_of_statefulsets() {
-    let seen = exposed(with_keys(with_spec(
+    let observed = exposed(with_keys(with_spec(
         "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {image: 'quay.io/k0sproject/etcd:v3.7.1', args: [--quota-backend-bytes=1]}}",
     )));
-    let [set, etcd] = ["kmc-one", "kmc-one-etcd"].map(|name| applied(&seen, ("StatefulSet", name)));
+    let [set, etcd] = ["kmc-one", "kmc-one-etcd"].map(|name| applied(&observed, ("StatefulSet", name)));
     for (set, key, value) in [
         (&etcd, "template-inputs", "v1:b2853e705f538b568f5f76499dd4a642c6377e8336a8e0aadff2ee1fc309e244"),
         (&etcd, "template-endpoint", ""),
@@ -54,9 +54,9 @@ fn pod_templates() {
     for command in [r#"["/bin/sh","-ec","exec timeout 26352000 k0s"]"#, r#"["timeout","26352000","/bin/sh"]"#]
     {
         let template = format!(r#"{{"spec":{{"containers":[{{"command":{command}}}]}}}}"#);
-        assert!(restarts_itself(&Seen {
+        assert!(restarts_itself(&Object {
             fact: SetFact { template, ..SetFact::default() },
-            ..Seen::default()
+            ..Object::default()
         }));
     }
     let pod = json!({"volumes": [{"name": "k0s-config", "secret": {"secretName": "revision"}}]});
@@ -94,7 +94,7 @@ fn a_statefulset_that_is_being_replaced() {
         "owners":[{"apiVersion":"k0smotron.io/v1beta2","controller":true,"kind":"Cluster","name":"one","uid":"u"}],
         "controller":"u","controllerName":"Cluster one","cluster":"one","replicas":3,"template":"{\"spec\":{}}",
         "claims":"[]","current":false,"updateRevision":"kmc-one-5d","deletesClaims":true,"recorded":true}"#;
-    assert_loses_nothing(text, &json!(from_str::<Seen<SetFact>>(text).unwrap()));
+    assert_loses_nothing(text, &json!(from_str::<Object<SetFact>>(text).unwrap()));
 }
 
 #[test]
@@ -108,11 +108,11 @@ fn the_handover_in_a_hosting_cluster() {
     ] {
         let text = r#"{"endpoint":{"host":"b","port":30443},"formerExternalAddresses":["a"],"version":"v1.35.5+k0s.0",
             "highestVersion":"v1.36.3+k0s.2","storage":"STORAGE","etcdEndpoints":[]}"#.replace("STORAGE", storage);
-        let mut seen = with_spec(&format!("storage: {spec}"));
+        let mut observed = with_spec(&format!("storage: {spec}"));
         let annotations = [("k0smotron.io/handover".into(), text.clone())].into();
-        seen.config_maps.push(Seen { name: "one-root-owner".into(), annotations, ..Seen::default() });
-        handover::inherit(&mut seen);
-        assert_loses_nothing(&text, &from_str(&handover::text(&seen).unwrap()).unwrap());
+        observed.config_maps.push(Object { name: "one-root-owner".into(), annotations, ..Object::default() });
+        handover::inherit(&mut observed);
+        assert_loses_nothing(&text, &from_str(&handover::text(&observed).unwrap()).unwrap());
     }
 }
 
@@ -127,23 +127,23 @@ fn the_status() {
 
 #[test]
 fn the_cas_of_kept_data() {
-    let mut seen = with_spec(ETCD);
-    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
-    seen.claims = settled(ETCD).claims;
+    let mut observed = with_spec(ETCD);
+    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.claims = settled(ETCD).claims;
     let secret: Secret = from_value(json!({"data": {
         "ca.crt": "YQ==", "ca.key": "YQ==", "proxy.crt": "YQ==", "proxy.key": "YQ==",
         "sa.crt": "YQ==", "sa.key": "YQ==", "etcd.crt": "YQ==", "etcd.key": "YQ==",
     }}))
     .unwrap();
-    let owner = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": "any", "uid": seen.claims[0].uid});
-    seen.secrets.push(Seen {
+    let owner = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": "any", "uid": observed.claims[0].uid});
+    observed.secrets.push(Object {
         name: "etcd-data-kmc-one-etcd-cas".into(),
         labels: [("k0smotron.io/cluster-uid".into(), "former".into())].into(),
         owners: vec![from_value(owner).unwrap()],
         fact: SecretFact::from(&secret),
-        ..Seen::default()
+        ..Object::default()
     });
-    assert_eq!([Ca, Proxy, Sa, Etcd].map(|ca| kept_cas::is_reused(&seen, ca)), [true; 4]);
+    assert_eq!([Ca, Proxy, Sa, Etcd].map(|ca| kept_cas::is_reused(&observed, ca)), [true; 4]);
 }
 
 #[test]
@@ -153,10 +153,10 @@ fn the_recovery_of_a_quorum() {
     {
         let sample =
             json!({"stage": name, "survivor": "e-2", "claim": "u2", "confirmation": "0a1b", "bump": 7});
-        let mut seen = settled(ETCD);
-        let text = seen.config_maps.iter_mut().find_map(|it| it.fact.members.as_mut()).unwrap();
+        let mut observed = settled(ETCD);
+        let text = observed.config_maps.iter_mut().find_map(|it| it.fact.members.as_mut()).unwrap();
         *text = json!({"phase": "Running", "members": [{"name": "e-2"}], "recovery": sample}).to_string();
-        let read = seen.quorum_recovery().unwrap();
+        let read = observed.quorum_recovery().unwrap();
         assert_eq!((read.stage, json!(read)), (stage, sample));
     }
 }
@@ -166,11 +166,13 @@ fn a_template_that_was_rolled_back() {
     for sample in
         [r#"{"digest":"d","cause":"it crashed"}"#, r#"{"digest":"d","cause":"it crashed","restart":"1"}"#]
     {
-        let mut seen = settled(ETCD);
-        let set = seen.control_plane.as_mut().unwrap();
+        let mut observed = settled(ETCD);
+        let set = observed.control_plane.as_mut().unwrap();
         set.annotations.insert("k0smotron.io/failed-template".into(), sample.into());
         assert!(
-            condition(&plan(&seen), "ControlPlaneUpToDate").message.starts_with("it crashed; rolled back")
+            condition(&plan(&observed), "ControlPlaneUpToDate")
+                .message
+                .starts_with("it crashed; rolled back")
         );
     }
 }

@@ -28,10 +28,10 @@ fn set<'a>(plan: &'a ClusterPlan, name: &str) -> &'a Value {
 
 #[test]
 fn another_storage_class_is_reported_and_the_rest_of_the_spec_is_followed() {
-    let mut seen = settled(&etcd("v1.36.3+k0s.2", "{size: 1Gi}"));
-    let live = set(&plan(&seen), "kmc-one-etcd")["volumeClaimTemplates"].clone();
-    seen.spec = with_spec(&etcd("v1.36.4+k0s.0", "{size: 1Gi, storageClass: fast}")).spec;
-    let next = plan(&seen);
+    let mut observed = settled(&etcd("v1.36.3+k0s.2", "{size: 1Gi}"));
+    let live = set(&plan(&observed), "kmc-one-etcd")["volumeClaimTemplates"].clone();
+    observed.spec = with_spec(&etcd("v1.36.4+k0s.0", "{size: 1Gi, storageClass: fast}")).spec;
+    let next = plan(&observed);
     assert_eq!(set(&next, "kmc-one-etcd")["volumeClaimTemplates"], live, "Kubernetes refuses others");
     let image = &set(&next, "kmc-one")["template"]["spec"]["containers"][0]["image"];
     assert!(image.as_str().unwrap().ends_with("v1.36.4-k0s.0"), "{image}");
@@ -45,9 +45,9 @@ fn another_storage_class_is_reported_and_the_rest_of_the_spec_is_followed() {
     }
     assert_eq!(condition(&next, "Available").status, ConditionStatus::True);
 
-    seen.spec = with_spec(&etcd("v1.36.3+k0s.2", "{size: 1024Mi}")).spec;
+    observed.spec = with_spec(&etcd("v1.36.3+k0s.2", "{size: 1024Mi}")).spec;
     assert_eq!(
-        condition(&plan(&seen), "Reconciled").status,
+        condition(&plan(&observed), "Reconciled").status,
         ConditionStatus::True,
         "and there is a way back"
     );
@@ -55,10 +55,10 @@ fn another_storage_class_is_reported_and_the_rest_of_the_spec_is_followed() {
 
 #[test]
 fn the_pvc_of_the_control_plane_stays_as_it_is_too() {
-    let mut seen = settled(ON_A_PVC);
-    let live = set(&plan(&seen), "kmc-one")["volumeClaimTemplates"].clone();
-    seen.spec = with_spec(&ON_A_PVC.replace("ReadWriteOnce", "ReadWriteMany")).spec;
-    let next = plan(&seen);
+    let mut observed = settled(ON_A_PVC);
+    let live = set(&plan(&observed), "kmc-one")["volumeClaimTemplates"].clone();
+    observed.spec = with_spec(&ON_A_PVC.replace("ReadWriteOnce", "ReadWriteMany")).spec;
+    let next = plan(&observed);
     assert_eq!(set(&next, "kmc-one")["volumeClaimTemplates"], live);
     let message = &condition(&next, "Reconciled").message;
     let path = "spec.persistence.persistentVolumeClaim.spec.accessModes: [\"ReadWriteMany\"]";
@@ -78,9 +78,9 @@ fn a_data_volume_cannot_become_another_kind_of_volume_or_get_another_name() {
         (without, &on_the_host, "spec.persistence: hostPath /data: the database would stay behind"),
         (&on_the_host, without, "spec.persistence: emptyDir: the database would stay behind"),
     ] {
-        let mut seen = settled(before);
-        seen.spec = with_spec(after).spec;
-        let next = plan(&seen);
+        let mut observed = settled(before);
+        observed.spec = with_spec(after).spec;
+        let next = plan(&observed);
         let reconciled = condition(&next, "Reconciled");
         assert_eq!(reconciled.reason, "InvalidSpec");
         let message = &reconciled.message;
@@ -99,9 +99,9 @@ fn a_new_mount_cannot_hide_the_database() {
         (nats, "/var/lib/k0s/db", false),
     ] {
         let with_mount = format!("{spec}\nmounts: [{{path: {path}, hostPath: {{path: /a}}}}]");
-        let mut seen = settled(spec);
-        seen.spec = with_spec(&with_mount).spec;
-        let message = condition(&plan(&seen), "Reconciled").message.clone();
+        let mut observed = settled(spec);
+        observed.spec = with_spec(&with_mount).spec;
+        let message = condition(&plan(&observed), "Reconciled").message.clone();
         assert_eq!(message.contains("would hide the database"), hides, "{path}: {message}");
         let from_the_start = plan(&settled(&with_mount));
         assert_eq!(condition(&from_the_start, "Reconciled").status, ConditionStatus::True);
@@ -112,9 +112,9 @@ fn a_new_mount_cannot_hide_the_database() {
 fn the_mount_that_holds_the_database_stays() {
     let on = |claim| with_database_on(&format!("persistentVolumeClaim: {{claimName: {claim}}}"));
     for spec in [ON_A_PVC, &on("b")] {
-        let mut seen = settled(&on("a"));
-        seen.spec = with_spec(spec).spec;
-        let message = condition(&plan(&seen), "Reconciled").message.clone();
+        let mut observed = settled(&on("a"));
+        observed.spec = with_spec(spec).spec;
+        let message = condition(&plan(&observed), "Reconciled").message.clone();
         assert!(
             message.contains("restore the mount of persistentVolumeClaim a at /var/lib/k0s/db"),
             "{message}"
@@ -126,16 +126,16 @@ fn with_database_on(volume: &str) -> String {
     format!("{ON_A_PVC}\nmounts: [{{path: /var/lib/k0s/db, {volume}}}]")
 }
 
-fn is_followed(mut seen: Observed, spec: &str) -> bool {
-    seen.spec = with_spec(spec).spec;
-    condition(&plan(&seen), "Reconciled").status == ConditionStatus::True
+fn is_followed(mut observed: Observed, spec: &str) -> bool {
+    observed.spec = with_spec(spec).spec;
+    condition(&plan(&observed), "Reconciled").status == ConditionStatus::True
 }
 
 #[test]
 fn a_database_stays_on_other_kinds_of_volumes_too() {
-    let seen = settled(&with_database_on("nfs: {server: a, path: /a}"));
+    let observed = settled(&with_database_on("nfs: {server: a, path: /a}"));
     for other in ["emptyDir: {}", "nfs: {server: b, path: /a}"] {
-        assert!(!is_followed(seen.clone(), &with_database_on(other)), "{other}");
+        assert!(!is_followed(observed.clone(), &with_database_on(other)), "{other}");
     }
 }
 
@@ -148,11 +148,11 @@ fn a_pod_template_cannot_replace_the_volume_of_the_database() {
 
 #[test]
 fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
-    let mut seen = settled(&with_database_on("hostPath: {path: /misspelt}"));
-    seen.pods[0].fact.ready_since = None;
-    seen.secrets.retain(|secret| !["one-kubeconfig", "kmc-one-accepted-spec"].contains(&&*secret.name));
-    seen.origin.annotations.clear();
-    assert!(is_followed(seen, &with_database_on("hostPath: {path: /a}")));
+    let mut observed = settled(&with_database_on("hostPath: {path: /misspelt}"));
+    observed.pods[0].fact.ready_since = None;
+    observed.secrets.retain(|secret| !["one-kubeconfig", "kmc-one-accepted-spec"].contains(&&*secret.name));
+    observed.origin.annotations.clear();
+    assert!(is_followed(observed, &with_database_on("hostPath: {path: /a}")));
 }
 
 #[test]

@@ -15,7 +15,7 @@ use workload::keys::{ISSUED_FOR, issued};
 use crate::cluster::act::Action;
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::facts::{
-    ClaimFact, ConfigMapFact, PodFact, SecretFact, Seen, ServiceFact, SetFact, config_secret,
+    ClaimFact, ConfigMapFact, Object, PodFact, SecretFact, ServiceFact, SetFact, config_secret,
 };
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
 use crate::cluster::model::names::Names;
@@ -62,44 +62,44 @@ pub fn with_spec(spec: &str) -> Observed {
     ))
 }
 
-pub fn wanted(seen: &Observed) -> Wanted<'_> {
-    Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap()
+pub fn wanted(observed: &Observed) -> Wanted<'_> {
+    Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap()
 }
 
-pub fn named<F: Default>(seen: &Observed, name: &str, fact: F) -> Seen<F> {
-    Seen {
+pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> {
+    Object {
         name: name.to_owned(),
         uid: format!("uid-of-{name}"),
-        created: Some(seen.now),
+        created: Some(observed.now),
         labels: [
-            (CLUSTER_UID.to_owned(), seen.origin.uid.clone()),
-            ("cluster".to_owned(), seen.origin.name.clone()),
+            (CLUSTER_UID.to_owned(), observed.origin.uid.clone()),
+            ("cluster".to_owned(), observed.origin.name.clone()),
         ]
         .into(),
-        controller: Some(seen.origin.uid.clone()),
-        cluster: Some(seen.origin.name.clone()),
+        controller: Some(observed.origin.uid.clone()),
+        cluster: Some(observed.origin.name.clone()),
         fact,
-        ..Seen::default()
+        ..Object::default()
     }
 }
 
 /// Its Service has an address.
-pub fn exposed(mut seen: Observed) -> Observed {
-    let name = wanted(&seen).service_name();
+pub fn exposed(mut observed: Observed) -> Observed {
+    let name = wanted(&observed).service_name();
     let mut fact = ServiceFact { cluster_ips: vec!["10.96.0.10".to_owned()], ..ServiceFact::default() };
-    if wanted(&seen).node_ports_are_chosen() {
-        fact.node_ports = [("api".into(), seen.spec.api_port()), ("konnectivity".into(), 32529)].into();
+    if wanted(&observed).node_ports_are_chosen() {
+        fact.node_ports = [("api".into(), observed.spec.api_port()), ("konnectivity".into(), 32529)].into();
     }
-    seen.services.push(named(&seen, &name, fact));
-    seen
+    observed.services.push(named(&observed, &name, fact));
+    observed
 }
 
 /// Its CAs and certificates exist and are valid for a year.
-pub fn with_keys(mut seen: Observed) -> Observed {
+pub fn with_keys(mut observed: Observed) -> Observed {
     let year = jiff::SignedDuration::from_hours(365 * 24);
-    let validity = Some((seen.now, seen.now.checked_add(year).unwrap()));
+    let validity = Some((observed.now, observed.now.checked_add(year).unwrap()));
     let mut secrets = Vec::new();
-    let wanted = wanted(&seen);
+    let wanted = wanted(&observed);
     for purpose in cas(&wanted) {
         let name = wanted.certificate_secret(purpose);
         let fact = SecretFact {
@@ -108,7 +108,7 @@ pub fn with_keys(mut seen: Observed) -> Observed {
             validity,
             ..SecretFact::default()
         };
-        secrets.push(named(&seen, &name, fact));
+        secrets.push(named(&observed, &name, fact));
     }
     if wanted.runs_etcd() {
         for certificate in ETCD_CERTIFICATES {
@@ -119,27 +119,28 @@ pub fn with_keys(mut seen: Observed) -> Observed {
                 validity,
                 ..SecretFact::default()
             };
-            let mut secret = named(&seen, &name, fact);
-            let purpose = certificate.issued_for(&wanted, &format!("digest of {}-etcd", seen.origin.name));
+            let mut secret = named(&observed, &name, fact);
+            let purpose =
+                certificate.issued_for(&wanted, &format!("digest of {}-etcd", observed.origin.name));
             secret.annotations.insert(ISSUED_FOR.to_owned(), issued(&purpose, "d"));
             secrets.push(secret);
         }
     }
     secrets.extend(
-        crate::cluster::objects::nats::secret_name(&seen.spec, &seen.origin.name)
-            .map(|name| named(&seen, &name, SecretFact::default())),
+        crate::cluster::objects::nats::secret_name(&observed.spec, &observed.origin.name)
+            .map(|name| named(&observed, &name, SecretFact::default())),
     );
-    seen.secrets.extend(secrets);
-    seen
+    observed.secrets.extend(secrets);
+    observed
 }
 
 /// The StatefulSets, the record of etcd's members and the Secrets of a plan have been written.
-pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
+pub fn after(mut observed: Observed, plan: &ClusterPlan) -> Observed {
     for effect in plan.all_effects() {
         match effect {
             Effect::Apply(object) if kind(object) == "StatefulSet" => {
                 let mut set = named(
-                    &seen,
+                    &observed,
                     &object.name_any(),
                     SetFact {
                         replicas: serde_json::from_value(object.data["spec"]["replicas"].clone()).unwrap(),
@@ -155,60 +156,65 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                 );
                 set.annotations = object.annotations().clone();
                 if set.name.ends_with("-etcd") {
-                    seen.etcd = Some(set);
+                    observed.etcd = Some(set);
                 } else {
-                    seen.control_plane = Some(set);
+                    observed.control_plane = Some(set);
                 }
             }
             Effect::Apply(object) if object.name_any().ends_with("-etcd-members") => {
                 let members = object.data["data"]["members.json"].as_str().map(ToOwned::to_owned);
-                seen.config_maps.retain(|map| map.name != object.name_any());
-                let map =
-                    named(&seen, &object.name_any(), ConfigMapFact { members, ..ConfigMapFact::default() });
-                seen.config_maps.push(map);
+                observed.config_maps.retain(|map| map.name != object.name_any());
+                let map = named(
+                    &observed,
+                    &object.name_any(),
+                    ConfigMapFact { members, ..ConfigMapFact::default() },
+                );
+                observed.config_maps.push(map);
             }
             Effect::Apply(object) if object.name_any().ends_with("-replaced") => {
                 let fact = SecretFact::from(&object.clone().try_parse::<Secret>().unwrap());
-                seen.secrets.push(named(&seen, &object.name_any(), fact));
+                observed.secrets.push(named(&observed, &object.name_any(), fact));
             }
             Effect::Act(Action::WriteConfig(name)) => {
-                let mut secret = named(&seen, name, SecretFact::default());
+                let mut secret = named(&observed, name, SecretFact::default());
                 secret.labels.insert("app.kubernetes.io/component".into(), "cluster-config".into());
-                seen.secrets.push(secret);
+                observed.secrets.push(secret);
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "Cluster" => {
-                let mut origin = json!(seen.origin);
+                let mut origin = json!(observed.origin);
                 for (map, changes) in patch["metadata"].as_object().unwrap() {
                     origin[map].as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
                 }
-                seen.origin = serde_json::from_value(crate::cluster::model::labels::clean(origin)).unwrap();
+                observed.origin =
+                    serde_json::from_value(crate::cluster::model::labels::clean(origin)).unwrap();
             }
             Effect::Patch { what, patch, .. }
                 if let Some(mark) = patch["metadata"]["annotations"][DATA_MARK].as_str() =>
             {
-                let claim = seen.claims.iter_mut().find(|claim| claim.name == what.name).unwrap();
+                let claim = observed.claims.iter_mut().find(|claim| claim.name == what.name).unwrap();
                 claim.annotations.insert(DATA_MARK.to_owned(), mark.to_owned());
             }
             Effect::Act(Action::RecordSpec) => {
-                let name = Names::new(&seen.origin.name).accepted_spec();
-                let fact = SecretFact { digest: accepted::digest(&seen.spec), ..SecretFact::default() };
-                seen.secrets.retain(|secret| secret.name != name);
-                seen.secrets.push(named(&seen, &name, fact));
+                let name = Names::new(&observed.origin.name).accepted_spec();
+                let fact = SecretFact { digest: accepted::digest(&observed.spec), ..SecretFact::default() };
+                observed.secrets.retain(|secret| secret.name != name);
+                observed.secrets.push(named(&observed, &name, fact));
             }
             Effect::Act(Action::WriteKubeconfig) => {
-                let secret = named(&seen, &format!("{}-kubeconfig", seen.origin.name), SecretFact::default());
-                seen.secrets.push(secret);
+                let secret =
+                    named(&observed, &format!("{}-kubeconfig", observed.origin.name), SecretFact::default());
+                observed.secrets.push(secret);
             }
             _ => {}
         }
     }
-    seen
+    observed
 }
 
 /// The pods of both StatefulSets run the newest revision and have been Ready for a minute.
-pub fn running(mut seen: Observed) -> Observed {
-    let since = seen.now.checked_sub(jiff::SignedDuration::from_mins(1)).ok();
-    for (set, pods) in [(&seen.control_plane, true), (&seen.etcd, false)] {
+pub fn running(mut observed: Observed) -> Observed {
+    let since = observed.now.checked_sub(jiff::SignedDuration::from_mins(1)).ok();
+    for (set, pods) in [(&observed.control_plane, true), (&observed.etcd, false)] {
         let Some(set) = set.clone() else { continue };
         let pod = |ordinal: i32| {
             let fact = PodFact {
@@ -220,11 +226,11 @@ pub fn running(mut seen: Observed) -> Observed {
                 config: config_secret(&set.fact.template()["spec"]),
                 ..PodFact::default()
             };
-            Seen { created: since, ..named(&seen, &format!("{}-{ordinal}", set.name), fact) }
+            Object { created: since, ..named(&observed, &format!("{}-{ordinal}", set.name), fact) }
         };
         let all: Vec<_> = (0..set.fact.replicas).map(pod).collect();
         if pods {
-            seen.pods = all;
+            observed.pods = all;
         } else {
             for pod in &all {
                 let bound = ClaimFact {
@@ -232,52 +238,52 @@ pub fn running(mut seen: Observed) -> Observed {
                     volume: format!("of-{}", pod.name),
                     ..ClaimFact::default()
                 };
-                let claim = named(&seen, &format!("etcd-data-{}", pod.name), bound);
-                if !seen.claims.iter().any(|known| known.name == claim.name) {
-                    seen.claims.push(claim);
+                let claim = named(&observed, &format!("etcd-data-{}", pod.name), bound);
+                if !observed.claims.iter().any(|known| known.name == claim.name) {
+                    observed.claims.push(claim);
                 }
             }
-            seen.etcd_pods = all;
+            observed.etcd_pods = all;
         }
     }
-    seen
+    observed
 }
 
 /// The observation after its plan has been carried out.
-pub fn reconciled(seen: Observed) -> Observed {
-    let next = plan(&seen);
-    after(seen, &next)
+pub fn reconciled(observed: Observed) -> Observed {
+    let next = plan(&observed);
+    after(observed, &next)
 }
 
 /// The same with another spec.
-pub fn changed(mut seen: Observed, spec: &str) -> Observed {
-    seen.spec = with_spec(spec).spec;
-    reconciled(seen)
+pub fn changed(mut observed: Observed, spec: &str) -> Observed {
+    observed.spec = with_spec(spec).spec;
+    reconciled(observed)
 }
 
 /// A cluster with this spec whose pods are Ready and whose kubeconfig exists.
 pub fn serving(spec: &str) -> Observed {
-    let mut seen = exposed(with_keys(with_spec(spec)));
+    let mut observed = exposed(with_keys(with_spec(spec)));
     for _ in 0..4 {
-        let next = plan(&seen);
-        seen = running(after(seen, &next));
+        let next = plan(&observed);
+        observed = running(after(observed, &next));
     }
-    let purpose = kubeconfig_issued_for(&wanted(&seen), &server(&seen), "digest of one-ca");
+    let purpose = kubeconfig_issued_for(&wanted(&observed), &server(&observed), "digest of one-ca");
     let year = jiff::SignedDuration::from_hours(365 * 24);
-    let validity = Some((seen.now, seen.now.checked_add(year).unwrap()));
-    for secret in &mut seen.secrets {
+    let validity = Some((observed.now, observed.now.checked_add(year).unwrap()));
+    for secret in &mut observed.secrets {
         if secret.name == "one-kubeconfig" {
             secret.fact.validity = validity;
             secret.annotations.insert(ISSUED_FOR.to_owned(), issued(&purpose, ""));
         }
     }
-    seen
+    observed
 }
 
-fn server(seen: &Observed) -> String {
-    let wanted = wanted(seen);
+fn server(observed: &Observed) -> String {
+    let wanted = wanted(observed);
     let endpoint = Endpoint {
-        host: seen.spec.pinned_address().unwrap_or("10.96.0.10").to_owned(),
+        host: observed.spec.pinned_address().unwrap_or("10.96.0.10").to_owned(),
         port: wanted.spec.api_port(),
         node: None,
     };
@@ -314,8 +320,8 @@ pub fn effects(plan: &ClusterPlan) -> Vec<String> {
 }
 
 /// The object of this kind and name that the plan for an observation applies.
-pub fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> serde_json::Value {
-    let plan = plan(seen);
+pub fn applied(observed: &Observed, kind_and_name: (&str, &str)) -> serde_json::Value {
+    let plan = plan(observed);
     let mut objects = plan.all_effects().filter_map(|effect| match effect {
         Effect::Apply(object) if (kind(object), object.metadata.name.as_deref()?) == kind_and_name => {
             Some(json!(object))
@@ -326,6 +332,6 @@ pub fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> serde_json::Valu
 }
 
 /// Follows the recorded spec instead of the one with these errors.
-pub fn follow(seen: &mut Observed, recorded: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
-    (seen.spec, seen.followed) = followed::last_valid(seen, recorded, errors, None);
+pub fn follow(observed: &mut Observed, recorded: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
+    (observed.spec, observed.followed) = followed::last_valid(observed, recorded, errors, None);
 }

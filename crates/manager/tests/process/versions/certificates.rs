@@ -62,13 +62,13 @@ async fn p_17_no_request_fails_during_renewals(
     manager: &Manager,
     renewals: usize,
 ) -> Result<()> {
-    let mut seen = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     for count in 1..=renewals + 1 {
         let end = Instant::now() + Duration::from_mins(3);
-        while seen.len() < count {
+        while observed.len() < count {
             assert!(Instant::now() < end, "the certificate is not renewed:\n{}", manager.log());
             this.read_and_write().await?;
-            seen.extend(manager.metric(EXPIRY).await?.map(f64::to_bits));
+            observed.extend(manager.metric(EXPIRY).await?.map(f64::to_bits));
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }

@@ -9,7 +9,7 @@ use crate::{Attempt, Cause, Controller, Facts, Members, Record, Role, Step, deci
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     QuorumOfTheLiving,
-    JoinerIsNotSeen,
+    JoinerIsNotObserved,
     StaleLeaseMeansNoMember,
     DeletedObjectMeansLeft,
     UnreachableMeansNoMembers,
@@ -36,7 +36,7 @@ pub enum Bug {
     DeleteFirstDoesNotWait,
     PauseIsIgnored,
     ForeignPlanCountsAsOurs,
-    PlanIsNotSeen,
+    PlanIsNotObserved,
     SignalEndsWithItsPlan,
     FailedPlanStays,
     OrphansStay,
@@ -49,7 +49,7 @@ pub enum Bug {
 /// Each bug, and a promise that it must be seen to break.
 pub const BUGS: [(Bug, Broken); 36] = [
     (Bug::QuorumOfTheLiving, Broken::Quorum),
-    (Bug::JoinerIsNotSeen, Broken::OneAtATime),
+    (Bug::JoinerIsNotObserved, Broken::OneAtATime),
     (Bug::StaleLeaseMeansNoMember, Broken::Hook),
     (Bug::DeletedObjectMeansLeft, Broken::Hook),
     (Bug::UnreachableMeansNoMembers, Broken::Size),
@@ -76,7 +76,7 @@ pub const BUGS: [(Bug, Broken); 36] = [
     (Bug::DeleteFirstDoesNotWait, Broken::Duplicate),
     (Bug::PauseIsIgnored, Broken::Needless),
     (Bug::ForeignPlanCountsAsOurs, Broken::ForeignPlan),
-    (Bug::PlanIsNotSeen, Broken::OneAtATime),
+    (Bug::PlanIsNotObserved, Broken::OneAtATime),
     (Bug::SignalEndsWithItsPlan, Broken::OneAtATime),
     (Bug::FailedPlanStays, Broken::Progress),
     (Bug::OrphansStay, Broken::Progress),
@@ -170,7 +170,7 @@ impl Bug {
     fn falsify(self, facts: &mut Facts, manager: &Manager) {
         match self {
             Self::QuorumOfTheLiving => hide(facts, |one| one.role == Role::Voter && !one.is_alive()),
-            Self::JoinerIsNotSeen => hide(facts, |one| one.role == Role::Joiner && one.is_deleting()),
+            Self::JoinerIsNotObserved => hide(facts, |one| one.role == Role::Joiner && one.is_deleting()),
             Self::StaleLeaseMeansNoMember => {
                 let dead = names(facts, |one| one.is_dead() && one.is_deleting());
                 members(facts).filter(|it| dead.contains(&it.name)).for_each(|it| it.joined = Some(false));
@@ -219,7 +219,7 @@ impl Bug {
             }
             Self::PauseIsIgnored => facts.hold = None,
             Self::ForeignPlanCountsAsOurs => facts.plan_prefix.clear(),
-            Self::PlanIsNotSeen if facts.own_plan().is_some() => {
+            Self::PlanIsNotObserved if facts.own_plan().is_some() => {
                 facts.update = None;
                 facts.machines.iter_mut().for_each(|it| it.behind = false);
                 facts.workload.iter_mut().for_each(|shown| shown.plan = None);

@@ -9,10 +9,10 @@ use crate::host::{CleanUp, CleanedUp, redact};
 
 /// Cleans the host.
 pub async fn clean_up(courier: &impl Courier, job: &CleanUp) -> Result<CleanedUp, Failure> {
-    let (mut facts, mut seen) = (job.facts.clone(), String::new());
+    let (mut facts, mut observed) = (job.facts.clone(), String::new());
     // The service may name other directories than the first batch has looked at, which takes a third.
     for _ in 0..3 {
-        let text = courier.deliver(batch(courier, job, &facts, &seen)).await?;
+        let text = courier.deliver(batch(courier, job, &facts, &observed)).await?;
         let report = Report::of(&text);
         match report.outcome {
             "done" => {
@@ -30,7 +30,7 @@ pub async fn clean_up(courier: &impl Courier, job: &CleanUp) -> Result<CleanedUp
                     return left_alone(&found, job, why);
                 }
                 facts = facts.or_of_service(found.command.as_deref());
-                report.detail.clone_into(&mut seen);
+                report.detail.clone_into(&mut observed);
             }
             "remains" => refuse_remains(&report.inspection()?, job)?,
             _ => return Err(report.failure(Reason::CleanUpFailed, job.owner.mark())),
@@ -39,7 +39,7 @@ pub async fn clean_up(courier: &impl Courier, job: &CleanUp) -> Result<CleanedUp
     Err(changed())
 }
 
-fn batch(courier: &impl Courier, job: &CleanUp, facts: &CleanUpFacts, seen: &str) -> Batch {
+fn batch(courier: &impl Courier, job: &CleanUp, facts: &CleanUpFacts, observed: &str) -> Batch {
     let shared = [
         ("W", job.working_dir.as_str()),
         ("RUN", "none"),
@@ -50,8 +50,8 @@ fn batch(courier: &impl Courier, job: &CleanUp, facts: &CleanUpFacts, seen: &str
     ];
     let built_in = built_in_variables(facts, job.leave, &[("FILES", &facts.files.join("\n"))]);
     let own = [
-        ("SEEN", seen),
-        ("KNOWN", word(facts.k0s.is_some() || !seen.is_empty())),
+        ("SEEN", observed),
+        ("KNOWN", word(facts.k0s.is_some() || !observed.is_empty())),
         ("BUILT_IN", if job.commands.is_none() { built_in.as_str() } else { "" }),
         ("POOLED", word(job.pooled)),
         ("MUST_REMOVE", word(job.must_remove_k0s)),

@@ -55,7 +55,7 @@ pub async fn provision(courier: &impl Courier, job: &Job) -> Result<Done, Failur
 #[derive(Default)]
 struct Decision {
     verdict: &'static str,
-    seen: String,
+    observed: String,
     former_k0s: String,
 }
 
@@ -70,7 +70,7 @@ fn decide(job: &Job, report: &Report, force: Option<&str>) -> Result<Decision, F
     };
     Ok(Decision {
         verdict,
-        seen: report.detail.to_owned(),
+        observed: report.detail.to_owned(),
         former_k0s: former_variables(&job.former_facts(&found)),
     })
 }
@@ -92,7 +92,7 @@ fn batch(courier: &impl Courier, job: &Job, decision: &Decision) -> Batch {
     ];
     let own = [
         ("VERDICT", decision.verdict),
-        ("SEEN", &decision.seen),
+        ("SEEN", &decision.observed),
         ("FORMER_K0S", &decision.former_k0s),
         ("TOTAL", &job.total_limit.as_secs().to_string()),
         ("SUMS", &job.sums()),

@@ -59,7 +59,7 @@ pub(crate) fn is_silence(failure: &Failure) -> bool {
     matches!(failure.reason, Reason::ConnectFailed | Reason::Timeout)
 }
 
-pub(super) struct Seen {
+pub(super) struct ObservedHost {
     pub pool: Observed,
     /// A RemoteMachine has the address of the host.
     pub is_used: bool,
@@ -80,16 +80,16 @@ fn input(host: &PooledRemoteMachine) -> String {
     k0s::digest(&json!([host.spec, host.annotations().get(PENDING_CLEAN_UP)]))
 }
 
-pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
-    let (mut plan, host) = (super::plan::of_reservation(&seen.pool), &seen.pool.host);
-    if decide(&seen.pool) != Step::Settled {
+pub(super) fn plan(observed: &ObservedHost) -> Plan<PooledRemoteMachineStatus, Action> {
+    let (mut plan, host) = (super::plan::of_reservation(&observed.pool), &observed.pool.host);
+    if decide(&observed.pool) != Step::Settled {
         return plan;
     }
-    if seen.pool.state != HostState::NotClean || seen.is_used || Pending::of(host).is_none() {
-        plan.effects.extend(seen.task.as_ref().map(|_| Effect::Act(Action::Forget)));
+    if observed.pool.state != HostState::NotClean || observed.is_used || Pending::of(host).is_none() {
+        plan.effects.extend(observed.task.as_ref().map(|_| Effect::Act(Action::Forget)));
         return plan;
     }
-    let task = seen.task.as_ref().filter(|task| task.input == input(host));
+    let task = observed.task.as_ref().filter(|task| task.input == input(host));
     let only = |step, why: &str, effect| Plan {
         effects: vec![effect],
         disruptive: true,
@@ -119,7 +119,7 @@ pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
         }
         Some((State::Failed { at, .. }, failures)) => {
             let has_logged_in = task.is_some_and(|it| it.work == Work::CleanUp);
-            match retry::remaining(seen.now, failures, *at) {
+            match retry::remaining(observed.now, failures, *at) {
                 Some(left) => plan.next = Next::In(left),
                 None if has_logged_in => {
                     return only("CleanUp", "another attempt", Effect::Act(Action::CleanUp));

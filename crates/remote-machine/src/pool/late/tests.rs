@@ -3,7 +3,7 @@ use serde_json::{Value, from_value};
 use super::*;
 
 /// A host whose cleanup was given up, with a task in this state.
-fn given_up(state: Option<Value>) -> Seen {
+fn given_up(state: Option<Value>) -> ObservedHost {
     let pending = r#"{"owner":"ns/m/u","workingDir":"/etc/k0smotron","facts":{}}"#;
     let host: PooledRemoteMachine = from_value(json!({
         "metadata": {"name": "h", "namespace": "ns", "annotations": {NOT_CLEAN: "CleanUpFailed: why", PENDING_CLEAN_UP: pending}},
@@ -14,7 +14,12 @@ fn given_up(state: Option<Value>) -> Seen {
     let task =
         |state| json!({"uid": "", "work": "LogIn", "input": input(&host), "failures": 0, "state": state});
     let task = state.map(|it| from_value(task(it)).unwrap());
-    Seen { pool: Observed::of(&host, &[&host], &[]), is_used: false, task, now: Timestamp::UNIX_EPOCH }
+    ObservedHost {
+        pool: Observed::of(&host, &[&host], &[]),
+        is_used: false,
+        task,
+        now: Timestamp::UNIX_EPOCH,
+    }
 }
 
 #[test]
@@ -34,14 +39,14 @@ fn r55_a_host_is_awaited_cleaned_and_free_only_if_nothing_is_left() {
 
 #[test]
 fn r55_a_host_that_is_used_or_that_the_user_holds_back_is_not_cleaned() {
-    let changes: [fn(&mut Seen); 3] = [
+    let changes: [fn(&mut ObservedHost); 3] = [
         |it| it.is_used = true,
         |it| drop(it.pool.host.annotations_mut().remove(PENDING_CLEAN_UP)),
         |it| drop(it.pool.host.annotations_mut().insert(NOT_CLEAN.into(), "we need its disk".into())),
     ];
     for change in changes {
-        let mut seen = given_up(Some(json!("LoggedIn")));
-        change(&mut seen);
-        assert_eq!(plan(&seen).effects, [Effect::Act(Action::Forget)]);
+        let mut observed = given_up(Some(json!("LoggedIn")));
+        change(&mut observed);
+        assert_eq!(plan(&observed).effects, [Effect::Act(Action::Forget)]);
     }
 }

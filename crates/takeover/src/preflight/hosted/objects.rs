@@ -70,12 +70,12 @@ pub(super) fn kubeconfig(cluster: &Value) -> Option<(Key, &str)> {
 }
 
 /// The Secret and key with the kubeconfig of a Cluster's hosting cluster, if it has one and may use it.
-pub fn hosting_secret<'a>(seen: &Inventory, cluster: &'a Value) -> Option<(Key, &'a str)> {
+pub fn hosting_secret<'a>(observed: &Inventory, cluster: &'a Value) -> Option<(Key, &'a str)> {
     let guest = namespace(cluster);
     kubeconfig(cluster).filter(|(secret, _)| {
-        seen.grants_are_off
+        observed.grants_are_off
             || secret.namespace == guest
-            || annotation(&seen.get(secret), GRANT)
+            || annotation(&observed.get(secret), GRANT)
                 .is_some_and(|all| all.split(',').any(|it| it.trim() == guest))
     })
 }

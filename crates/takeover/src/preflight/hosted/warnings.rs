@@ -15,12 +15,12 @@ const CONVERT: &str = "after the switch, set the annotation k0smotron.io/restart
 const GO_PARTS: [&str; 5] =
     ["certs-init", "dns-check", "entrypoint", "K0SMOTRON_", "/var/lib/k0s/pki/etcd-ca"];
 
-pub(super) fn add(seen: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
+pub(super) fn add(observed: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
     let spec = &hosted.spec;
     let mut pending = Vec::new();
     if !is_converted(&hosted.control_plane) {
         pending = go::pending_in_control_plane(spec, &hosted.control_plane["spec"]["template"]);
-        certificates(seen, hosted, entry);
+        certificates(observed, hosted, entry);
         database(hosted, entry);
     }
     if let Some(members) = hosted.etcd["spec"]["replicas"].as_i64().and_then(|it| i32::try_from(it).ok()) {
@@ -52,16 +52,17 @@ pub(super) fn add(seen: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
     patches(hosted, entry);
 }
 
-fn certificates(seen: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
+fn certificates(observed: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
     let Hosted { cluster, spec, .. } = hosted;
-    let client = seen.get(&certificate(cluster, spec, CertificateType::ApiserverEtcdClient));
+    let client = observed.get(&certificate(cluster, spec, CertificateType::ApiserverEtcdClient));
     let for_etcd = days_after(&client["expires"], -30).filter(|_| spec.backend() == Backend::Members);
     // k0s issues its own certificates for a year at each start (H-12).
-    let for_k0s =
-        pod_keys(cluster, spec).into_iter().filter_map(|pod| days_after(&seen.get(&pod)["startedAt"], 305));
+    let for_k0s = pod_keys(cluster, spec)
+        .into_iter()
+        .filter_map(|pod| days_after(&observed.get(&pod)["startedAt"], 305));
     if let Some(due) = for_k0s.chain(for_etcd).min() {
         let message = format!("a restart to renew certificates is due on {}", date(due));
-        if !is_soon(seen, due) {
+        if !is_soon(observed, due) {
             entry.summary = format!("{}; {message}", entry.summary);
         } else if hosted.is_on_empty_dir() {
             entry.add(
@@ -74,7 +75,7 @@ fn certificates(seen: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
         }
     }
     if spec.routing().is_some() {
-        let end = days_after(&seen.get(&proxy_certificate(cluster))["expires"], 0);
+        let end = days_after(&observed.get(&proxy_certificate(cluster))["expires"], 0);
         let when = end.map_or_else(|| "after a year".to_owned(), |it| format!("on {}", date(it)));
         let message =
             format!("the proxy certificate on the workers expires {when}, unless the cluster is converted");

@@ -71,22 +71,22 @@ pub async fn finds_no_secret(run: &TestRun) -> Result<()> {
         Ok(log)
     })
     .await?;
-    let mut seen = vec![
+    let mut observed = vec![
         ("the log".to_owned(), log),
         ("describe".to_owned(), viewer.output(&["describe", "planted"]).await?),
     ];
     for kind in
         kubectl(&kubeconfig, &["api-resources", "--namespaced", "--verbs=list", "-o=name"]).await?.lines()
     {
-        seen.extend(
+        observed.extend(
             kubectl(&kubeconfig, &["get", kind, "-o=yaml", &account]).await.map(|it| (kind.to_owned(), it)),
         );
     }
     ensure!(
-        seen.iter().any(|(kind, text)| kind == "configmaps" && text.contains("own/app")),
+        observed.iter().any(|(kind, text)| kind == "configmaps" && text.contains("own/app")),
         "it sees no configuration"
     );
-    let leaks: Vec<_> = seen
+    let leaks: Vec<_> = observed
         .iter()
         .flat_map(|(what, text)| text.lines().filter(|it| it.contains(SECRET)).map(move |it| (what, it)))
         .collect();

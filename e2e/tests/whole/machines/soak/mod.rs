@@ -152,17 +152,17 @@ impl OnMachines<'_> {
     /// Waits until the status, the Machines, etcd and the hosts all match the spec.
     async fn until_settled(&self) -> Result<()> {
         answer_within(TIMEOUT, "the cluster has reached its spec", || async {
-            let seen = self.run.get(CONTROL_PLANE, NAME).await?;
-            let key = format!("generation {}", seen["spec"]["secretsEncryption"]["keyGeneration"]);
+            let observed = self.run.get(CONTROL_PLANE, NAME).await?;
+            let key = format!("generation {}", observed["spec"]["secretsEncryption"]["keyGeneration"]);
             for type_ in CONDITIONS {
                 let (found, part) =
-                    (condition(&seen, type_), if type_ == "SecretsEncrypted" { &*key } else { "" });
+                    (condition(&observed, type_), if type_ == "SecretsEncrypted" { &*key } else { "" });
                 ensure!(
                     found.is_some_and(|it| it.0 == "True" && it.2.contains(part)),
                     "{type_} is {found:?}"
                 );
             }
-            self.has_controllers(serde_json::from_value(seen["spec"]["replicas"].clone())?).await?;
+            self.has_controllers(serde_json::from_value(observed["spec"]["replicas"].clone())?).await?;
             let machines = self.controllers().await?;
             members::are_exactly(&machines, async |it: &Value| self.host_of(it).await).await?;
             let used = try_join_all(machines.iter().map(|it| self.host_of(it))).await?;
@@ -184,9 +184,9 @@ impl OnMachines<'_> {
         let mut shown = BTreeMap::new();
         loop {
             sleep(Duration::from_secs(2)).await;
-            let seen = self.run.get(CONTROL_PLANE, NAME).await?;
+            let observed = self.run.get(CONTROL_PLANE, NAME).await?;
             for type_ in CONDITIONS {
-                let Some((status, reason, message)) = condition(&seen, type_) else { continue };
+                let Some((status, reason, message)) = condition(&observed, type_) else { continue };
                 let line = format!("  {type_}={status} {reason} {message}");
                 if shown.insert(type_, line.clone()).as_ref() != Some(&line) {
                     self.log(&line);

@@ -58,10 +58,13 @@ impl<'a> HostingCluster<'a> {
         let (client, values) = (workload_client(run, NAME).await?, Arc::<Mutex<BTreeSet<_>>>::default());
         let secrets =
             watcher(Api::<Secret>::namespaced(client.clone(), &run.namespace), watcher::Config::default());
-        let seen = values.clone();
+        let observed = values.clone();
         let watch = tokio::spawn(secrets.default_backoff().applied_objects().for_each(move |secret| {
             let data = secret.ok().and_then(|it| it.data).unwrap_or_default();
-            seen.lock().unwrap().extend(data.values().map(|it| String::from_utf8_lossy(&it.0).into_owned()));
+            observed
+                .lock()
+                .unwrap()
+                .extend(data.values().map(|it| String::from_utf8_lossy(&it.0).into_owned()));
             std::future::ready(())
         }));
         let this = Self { run, host, client, kubeconfig, values, watch };

@@ -76,12 +76,12 @@ async fn roll_back(run: &TestRun, user: &PlugIn<'_>, witness: &Witness, snapshot
     let create = ["create", "configmap", "after-the-snapshot", "-o=jsonpath={.metadata.resourceVersion}"];
     let delete = ["delete", "configmap", "after-the-snapshot", "--ignore-not-found"];
     witness.ask(&delete).await?;
-    let seen: u64 = witness.ask(&create).await?.parse()?;
+    let observed: u64 = witness.ask(&create).await?.parse()?;
     shown(run, user, &["restore", witness.cluster, "--from", snapshot, "--yes"]).await?;
     witness.finds_the_data().await?;
     let next: u64 = witness.ask(&create).await.context("a later write has survived")?.parse()?;
-    ensure!(next > seen, "the resource version has gone back from {seen} to {next}");
-    let watch = format!("--raw=/api/v1/configmaps?watch=1&timeoutSeconds=10&resourceVersion={seen}");
+    ensure!(next > observed, "the resource version has gone back from {observed} to {next}");
+    let watch = format!("--raw=/api/v1/configmaps?watch=1&timeoutSeconds=10&resourceVersion={observed}");
     let events = witness.ask(&["get", &watch]).await?;
     ensure!(events.contains(r#""code":410"#), "a watch from before continues: {events}");
     witness.ask(&delete).await.map(drop)

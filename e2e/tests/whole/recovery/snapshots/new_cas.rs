@@ -27,9 +27,9 @@ pub async fn lock_out_old_credentials(run: &TestRun, old: &Witness) -> Result<()
     let before = back_up(run, cluster).await?;
 
     hibernate(true).await?;
-    let seen =
+    let observed =
         run.until(HOSTED_CONTROL_PLANE, cluster, "new CAs are offered", |it| offered(it).is_some()).await?;
-    let value = offered(&seen).context("no value")?;
+    let value = offered(&observed).context("no value")?;
     run.annotate(HOSTED_CONTROL_PLANE, cluster, REPLACE_CAS, value).await?;
     let is_done = |it: &Value| offered(it).is_some_and(|next| next != value);
     run.until(HOSTED_CONTROL_PLANE, cluster, "the CAs are replaced", is_done).await?;

@@ -5,7 +5,7 @@ use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Seen, main_container, text, time};
+use super::{Object, main_container, text, time};
 
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -215,7 +215,7 @@ pub fn config_secret(pod_spec: &Value) -> Option<String> {
 }
 
 /// The first problem of a pod that is not Ready, with the name of the pod.
-pub fn pod_problem(pods: &[Seen<PodFact>]) -> Option<String> {
+pub fn pod_problem(pods: &[Object<PodFact>]) -> Option<String> {
     let mut unready = pods.iter().filter(|pod| pod.fact.ready_since.is_none());
     unready.find_map(|pod| Some(format!("{}: {}", pod.name, pod.fact.cause()?)))
 }

@@ -5,7 +5,7 @@ use api::reasons::cluster::control_plane_exposed::{NO_READY_NODE, WAITING_FOR_AD
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::cluster::model::facts::{NodeFact, Seen, ServiceFact};
+use crate::cluster::model::facts::{NodeFact, Object, ServiceFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Port;
 use crate::cluster::model::wanted::Wanted;
@@ -38,8 +38,8 @@ pub fn needs_nodes(spec: &api::HostedControlPlaneSpec) -> bool {
 /// The endpoint, and when it must be determined again because its node may be away for too long then.
 pub fn exposure(
     wanted: &Wanted<'_>,
-    service: &Seen<ServiceFact>,
-    nodes: &[Seen<NodeFact>],
+    service: &Object<ServiceFact>,
+    nodes: &[Object<NodeFact>],
     known: Option<&HostedEndpoint>,
     now: Timestamp,
 ) -> (Exposure, Option<Timestamp>) {
@@ -90,7 +90,7 @@ pub fn exposure(
 pub fn other_addresses(
     type_: ServiceType,
     service: &ServiceFact,
-    nodes: &[Seen<NodeFact>],
+    nodes: &[Object<NodeFact>],
     endpoint: &Endpoint,
 ) -> Vec<String> {
     let node = nodes.iter().find(|node| Some(&node.name) == endpoint.node.as_ref());
@@ -101,12 +101,12 @@ pub fn other_addresses(
 }
 
 /// A node, its address, and until when it may be NotReady.
-type Chosen<'a> = (&'a Seen<NodeFact>, &'a str, Option<Timestamp>);
+type Chosen<'a> = (&'a Object<NodeFact>, &'a str, Option<Timestamp>);
 
 /// The node whose address is used: the one in use, unless it is gone or has been NotReady for too long, else the oldest
 /// that is Ready. `cluster_ips` are those of the Service.
 fn choose<'a>(
-    nodes: &'a [Seen<NodeFact>],
+    nodes: &'a [Object<NodeFact>],
     cluster_ips: &[String],
     known: Option<&HostedEndpoint>,
     now: Timestamp,
@@ -139,8 +139,8 @@ pub fn kubeconfig_server(wanted: &Wanted<'_>, endpoint: &Endpoint) -> String {
 }
 
 /// The node port for konnectivity, if Kubernetes has chosen it.
-pub(in crate::cluster) fn chosen_agent_port(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
-    let service = seen.service(&wanted.service_name()).filter(|_| wanted.node_ports_are_chosen())?;
+pub(in crate::cluster) fn chosen_agent_port(observed: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
+    let service = observed.service(&wanted.service_name()).filter(|_| wanted.node_ports_are_chosen())?;
     service.fact.node_port(Port::Konnectivity).map(i32::from)
 }
 
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
     use crate::cluster::model::endpoint::host_and_port;
 
-    fn node(name: &str, ready: bool, since: &str, created: &str) -> Seen<NodeFact> {
+    fn node(name: &str, ready: bool, since: &str, created: &str) -> Object<NodeFact> {
         let fact = NodeFact {
             schedulable: true,
             ready,
@@ -157,16 +157,16 @@ mod tests {
             ipv4: Some(format!("10.0.0.{}", name.len())),
             ipv6: None,
         };
-        Seen { name: name.into(), created: created.parse().ok(), fact, ..Seen::default() }
+        Object { name: name.into(), created: created.parse().ok(), fact, ..Object::default() }
     }
 
-    fn endpoint(node: &Seen<NodeFact>) -> HostedEndpoint {
+    fn endpoint(node: &Object<NodeFact>) -> HostedEndpoint {
         let host = node.fact.ipv4.clone().unwrap();
         HostedEndpoint { host, port: 30443, node: Some(node.name.clone()) }
     }
 
     fn chosen<'a>(
-        nodes: &'a [Seen<NodeFact>],
+        nodes: &'a [Object<NodeFact>],
         known: Option<&HostedEndpoint>,
         now: Timestamp,
     ) -> (&'a str, Option<Timestamp>) {

@@ -6,18 +6,20 @@ use crate::cluster::objects::config::Discovered;
 use crate::cluster::objects::template::ENDPOINT;
 
 /// The address that stays published, although the pods are to get another one.
-pub fn former(seen: &Observed, next: &Discovered<'_>) -> Option<Endpoint> {
-    let known = seen.status.external_address.as_ref().and(seen.status.endpoint.as_ref())?;
+pub fn former(observed: &Observed, next: &Discovered<'_>) -> Option<Endpoint> {
+    let known = observed.status.external_address.as_ref().and(observed.status.endpoint.as_ref())?;
     let known =
         Endpoint { host: known.host.clone(), port: known.port.try_into().ok()?, node: known.node.clone() };
-    let set =
-        seen.control_plane.as_ref().filter(|_| known.host != next.endpoint.host && seen.has_served())?;
-    let is_served = set.annotation(ENDPOINT) == Some(&next.digest()) && set.fact.serves(&seen.pods);
+    let set = observed
+        .control_plane
+        .as_ref()
+        .filter(|_| known.host != next.endpoint.host && observed.has_served())?;
+    let is_served = set.annotation(ENDPOINT) == Some(&next.digest()) && set.fact.serves(&observed.pods);
     (!is_served).then_some(known)
 }
 
 /// The node of this address, if it is gone or not Ready.
-pub fn dead_node<'a>(seen: &Observed, endpoint: &'a Endpoint) -> Option<&'a String> {
-    let name = endpoint.node.as_ref().filter(|_| !seen.nodes.is_empty())?;
-    seen.nodes.iter().all(|node| node.name != *name || !node.fact.ready).then_some(name)
+pub fn dead_node<'a>(observed: &Observed, endpoint: &'a Endpoint) -> Option<&'a String> {
+    let name = endpoint.node.as_ref().filter(|_| !observed.nodes.is_empty())?;
+    observed.nodes.iter().all(|node| node.name != *name || !node.fact.ready).then_some(name)
 }

@@ -25,14 +25,15 @@ pub use host_names::{changed_hosts, other_owner, wants_any};
 const SKIP_CHECK: &str = "k0smotron.io/skip-route-check";
 
 /// The spec whose routes are checked.
-pub fn target(seen: &Observed) -> &HostedControlPlaneSpec {
-    seen.routes.next.as_deref().unwrap_or(&seen.spec)
+pub fn target(observed: &Observed) -> &HostedControlPlaneSpec {
+    observed.routes.next.as_deref().unwrap_or(&observed.spec)
 }
 
 /// A digest of all settings that may decide whether the routes work.
-pub fn settings(seen: &Observed) -> String {
-    let spec = target(seen);
-    let mut all = vec![json!(spec.ingress), json!(spec.gateway), json!(seen.origin.service_annotations())];
+pub fn settings(observed: &Observed) -> String {
+    let spec = target(observed);
+    let mut all =
+        vec![json!(spec.ingress), json!(spec.gateway), json!(observed.origin.service_annotations())];
     let of_routes =
         spec.patches.iter().filter(|patch| ["Ingress", TLS_ROUTE.1].contains(&&*patch.target.kind));
     all.extend(of_routes.map(|patch| json!(patch)));
@@ -40,44 +41,44 @@ pub fn settings(seen: &Observed) -> String {
 }
 
 /// Whether the status says that a handshake with these settings has passed.
-pub fn was_verified(seen: &Observed) -> bool {
-    let status = seen.status.routing.as_ref();
-    status.is_some_and(|status| status.verified == Some(true) && status.checked == Some(settings(seen)))
+pub fn was_verified(observed: &Observed) -> bool {
+    let status = observed.status.routing.as_ref();
+    status.is_some_and(|status| status.verified == Some(true) && status.checked == Some(settings(observed)))
 }
 
 /// Why a running cluster does not move to the address that is being tried. Here a doubt is enough, because a mistyped name
 /// would cut off its workers.
-pub fn why_not_move(seen: &Observed) -> Option<String> {
-    let routing = seen.routes.next.as_ref()?.routing()?;
-    if let Some((_, message)) = problem(seen) {
+pub fn why_not_move(observed: &Observed) -> Option<String> {
+    let routing = observed.routes.next.as_ref()?.routing()?;
+    if let Some((_, message)) = problem(observed) {
         return Some(message);
     }
     let verified =
-        seen.routes.attempt.as_ref().map_or_else(|| was_verified(seen), |last| last.again.is_none());
-    if verified || seen.origin.annotations.get(SKIP_CHECK).is_some_and(|value| value == "true") {
+        observed.routes.attempt.as_ref().map_or_else(|| was_verified(observed), |last| last.again.is_none());
+    if verified || observed.origin.annotations.get(SKIP_CHECK).is_some_and(|value| value == "true") {
         return None;
     }
     let address = format!("{}:{}", routing.api_host, routing.port);
-    Some(match doubt(seen) {
+    Some(match doubt(observed) {
         Some(doubt) => format!(
             "the new address is {address}, but {doubt}; check its DNS record. If only the manager cannot \
              reach the address, set the annotation {SKIP_CHECK}: \"true\""
         ),
-        None if seen.ready() == 0 => format!("{address} is tried as soon as a pod is Ready"),
+        None if observed.ready() == 0 => format!("{address} is tried as soon as a pod is Ready"),
         None => format!("{address} is being tried"),
     })
 }
 
 /// Why the routes do not work: reason and message of condition `ControlPlaneExposed`.
-pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
-    let spec = target(seen);
+pub fn problem(observed: &Observed) -> Option<(Reason, String)> {
+    let spec = target(observed);
     let routing = spec.routing()?;
     if spec.gateway.is_some()
-        && let Some(problem) = routing.hosts().iter().find_map(|(_, host)| not_accepted(seen, host))
+        && let Some(problem) = routing.hosts().iter().find_map(|(_, host)| not_accepted(observed, host))
     {
         return Some(problem);
     }
-    let attempt = seen.routes.attempt.as_ref()?;
+    let attempt = observed.routes.attempt.as_ref()?;
     let address = format!("{}:{}", routing.api_host, routing.port);
     match &attempt.result {
         Handshake::Foreign(_) | Handshake::Broken if attempt.early => {
@@ -100,18 +101,18 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
 }
 
 /// Why no Gateway serves this host name.
-fn not_accepted(seen: &Observed, host: &str) -> Option<(Reason, String)> {
-    if seen.routes.tls_route_version.is_none() {
+fn not_accepted(observed: &Observed, host: &str) -> Option<(Reason, String)> {
+    if observed.routes.tls_route_version.is_none() {
         let message = "TLSRoutes are not served; install the CRDs of the Gateway API".to_owned();
         return Some((exposed::ROUTE_NOT_ACCEPTED, message));
     }
-    let mut routes = seen.routes.objects.iter().filter(|route| !route.fact.is_ingress);
+    let mut routes = observed.routes.objects.iter().filter(|route| !route.fact.is_ingress);
     let Some(route) = routes.find(|route| route.fact.hosts.iter().any(|one| one.name == host)) else {
         return Some((exposed::WAITING_FOR_ROUTE, format!("the TLSRoute for {host} is being created")));
     };
     let (name, fact) = (&route.name, &route.fact);
     // An answer about a former generation is good enough for a condition, but not for a change of the address.
-    if fact.accepted && (fact.current || seen.routes.next.is_none()) {
+    if fact.accepted && (fact.current || observed.routes.next.is_none()) {
         return None;
     }
     Some(match fact.refusal.as_ref().filter(|_| !fact.accepted) {
@@ -126,8 +127,8 @@ fn not_accepted(seen: &Observed, host: &str) -> Option<(Reason, String)> {
 }
 
 /// What the manager could not find out, for the message of a condition that is true.
-pub fn doubt(seen: &Observed) -> Option<&'static str> {
-    match seen.routes.attempt.as_ref()?.result {
+pub fn doubt(observed: &Observed) -> Option<&'static str> {
+    match observed.routes.attempt.as_ref()?.result {
         Handshake::Unreachable => {
             Some("the manager cannot connect to it, so it does not know whether TLS is passed through")
         }
@@ -139,10 +140,10 @@ pub fn doubt(seen: &Observed) -> Option<&'static str> {
 }
 
 /// The host names in the routes of the cluster, and in the specs that it follows and tries.
-pub fn host_names(seen: &Observed) -> Vec<String> {
-    let routings = [seen.spec.routing(), target(seen).routing()];
+pub fn host_names(observed: &Observed) -> Vec<String> {
+    let routings = [observed.spec.routing(), target(observed).routing()];
     let wanted = routings.iter().flatten().flat_map(|routing| [routing.api_host, routing.konnectivity_host]);
-    let routed = seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(|host| &*host.name);
+    let routed = observed.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(|host| &*host.name);
     let mut all: Vec<_> = wanted.chain(routed).map(str::to_owned).collect();
     all.sort();
     all.dedup();
@@ -151,18 +152,23 @@ pub fn host_names(seen: &Observed) -> Vec<String> {
 
 /// Whether admission has seen a host name, in the user's spec or in a route. One that is only in the recorded spec has
 /// passed no policy, because users can edit that Secret.
-pub fn was_admitted(seen: &Observed, cluster: &HostedCluster, host: &str) -> bool {
+pub fn was_admitted(observed: &Observed, cluster: &HostedCluster, host: &str) -> bool {
     wants_any(cluster, &[host])
-        || seen.status.routing.iter().flat_map(|routing| &routing.host_names).any(|held| held == host)
-        || seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).any(|routed| routed.name == host)
+        || observed.status.routing.iter().flat_map(|routing| &routing.host_names).any(|held| held == host)
+        || observed
+            .routes
+            .objects
+            .iter()
+            .flat_map(|route| &route.fact.hosts)
+            .any(|routed| routed.name == host)
 }
 
 /// `status.routing`. A host name stays the cluster's own for as long as a route has it.
-pub fn status(seen: &Observed, former_unused_since: Option<Timestamp>) -> Option<RoutingStatus> {
-    let mut host_names = host_names(seen);
-    host_names.retain(|host| !seen.routes.forbidden.contains(host));
-    let known = seen.status.routing.clone().unwrap_or_default();
-    let (checked, verified) = match &seen.routes.attempt {
+pub fn status(observed: &Observed, former_unused_since: Option<Timestamp>) -> Option<RoutingStatus> {
+    let mut host_names = host_names(observed);
+    host_names.retain(|host| !observed.routes.forbidden.contains(host));
+    let known = observed.status.routing.clone().unwrap_or_default();
+    let (checked, verified) = match &observed.routes.attempt {
         Some(attempt) => (Some(attempt.digest.clone()), attempt.again.is_none().then_some(true)),
         None => (known.checked, known.verified),
     };

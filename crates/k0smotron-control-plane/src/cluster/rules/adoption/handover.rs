@@ -24,23 +24,23 @@ struct Handover {
 }
 
 /// The value of [`ANNOTATION`], once the address of the API is known.
-pub fn text(seen: &Observed) -> Option<String> {
-    let status = &seen.status;
+pub fn text(observed: &Observed) -> Option<String> {
+    let status = &observed.status;
     let handover = Handover {
         endpoint: status.endpoint.clone()?,
         former_external_addresses: status.former_external_addresses.clone(),
         version: status.version.clone(),
         highest_version: status.highest_version.clone(),
-        storage: seen.storage().identity(&seen.origin, seen.spec.effective_replicas()),
-        etcd_endpoints: etcd_endpoints(seen).to_vec(),
+        storage: observed.storage().identity(&observed.origin, observed.spec.effective_replicas()),
+        etcd_endpoints: etcd_endpoints(observed).to_vec(),
     };
     serde_json::to_string(&handover).ok()
 }
 
 /// Fills the status from the record.
-pub fn inherit(seen: &mut Observed) {
-    let Some(handover) = recorded(seen) else { return };
-    let status = &mut seen.status;
+pub fn inherit(observed: &mut Observed) {
+    let Some(handover) = recorded(observed) else { return };
+    let status = &mut observed.status;
     status.external_address = Some(handover.endpoint.host.clone());
     status.endpoint = Some(handover.endpoint);
     status.former_external_addresses = handover.former_external_addresses;
@@ -48,19 +48,20 @@ pub fn inherit(seen: &mut Observed) {
 }
 
 /// The storage that the control plane has, if pods with this spec would not find the data.
-pub fn other_storage(seen: &Observed) -> Option<String> {
-    let Handover { storage: recorded, etcd_endpoints: urls, .. } = recorded(seen)?;
-    let is_elsewhere = !urls.is_empty() && urls.iter().all(|url| !etcd_endpoints(seen).contains(url));
+pub fn other_storage(observed: &Observed) -> Option<String> {
+    let Handover { storage: recorded, etcd_endpoints: urls, .. } = recorded(observed)?;
+    let is_elsewhere = !urls.is_empty() && urls.iter().all(|url| !etcd_endpoints(observed).contains(url));
     if is_elsewhere {
         return Some(format!("{recorded} at {}", urls.join(", ")));
     }
-    (recorded != seen.storage().identity(&seen.origin, seen.spec.effective_replicas())).then_some(recorded)
+    (recorded != observed.storage().identity(&observed.origin, observed.spec.effective_replicas()))
+        .then_some(recorded)
 }
 
-fn etcd_endpoints(seen: &Observed) -> &[String] {
-    seen.spec.etcd().and_then(|etcd| etcd.external.as_ref()).map_or(&[], |external| &external.endpoints)
+fn etcd_endpoints(observed: &Observed) -> &[String] {
+    observed.spec.etcd().and_then(|etcd| etcd.external.as_ref()).map_or(&[], |external| &external.endpoints)
 }
 
-fn recorded(seen: &Observed) -> Option<Handover> {
-    serde_json::from_str(root_owner(seen)?.annotation(ANNOTATION)?).ok()
+fn recorded(observed: &Observed) -> Option<Handover> {
+    serde_json::from_str(root_owner(observed)?.annotation(ANNOTATION)?).ok()
 }

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Guard, ObjectId, Tie};
 use serde_json::{Value, json};
 
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::ownership::Ownership;
@@ -22,45 +22,51 @@ const QUIET: SignedDuration = SignedDuration::from_secs(30);
 
 /// The uids that this Cluster had before. Only what is deleted with a cluster shows that this is the same one: users keep
 /// PVCs, CAs and Services for a new one.
-pub fn predecessors(seen: &Observed) -> Vec<&str> {
-    let witnesses = seen.witnesses().map(|it| it as &AnyObject).chain(Kind::StatefulSet.observed(seen));
-    let inherited = witnesses.filter(|it| seen.origin.ownership(it) == Ownership::Inherited);
+pub fn predecessors(observed: &Observed) -> Vec<&str> {
+    let witnesses =
+        observed.witnesses().map(|it| it as &AnyObject).chain(Kind::StatefulSet.observed(observed));
+    let inherited = witnesses.filter(|it| observed.origin.ownership(it) == Ownership::Inherited);
     let uids = inherited.filter_map(|it| Some(it.labels.get(CLUSTER_UID)?.as_str()));
-    let uids = uids.chain(seen.data_record().and_then(|record| record.stopped_by.as_deref()));
-    uids.chain(seen.origin.served().map(|it| it.uid)).filter(|uid| *uid != seen.origin.uid).collect()
+    let uids = uids.chain(observed.data_record().and_then(|record| record.stopped_by.as_deref()));
+    uids.chain(observed.origin.served().map(|it| it.uid)).filter(|uid| *uid != observed.origin.uid).collect()
 }
 
 /// Whether a PVC has the label of one of them.
-pub fn is_restored(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
-    !seen.origin.has_labelled(claim)
-        && claim.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors(seen).contains(&&**uid))
+pub fn is_restored(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+    !observed.origin.has_labelled(claim)
+        && claim.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors(observed).contains(&&**uid))
 }
 
 /// Until when more objects are expected, if that is later.
-pub fn quiet_at(seen: &Observed) -> Option<Timestamp> {
-    predecessors(seen).first()?;
-    let all = Kind::ALL.into_iter().flat_map(|kind| kind.observed(seen));
-    let newest =
-        all.filter(|it| seen.origin.ownership(it) == Ownership::Inherited).filter_map(|it| it.created).max();
-    let latest = seen.claims.iter().filter_map(|it| it.created).chain(seen.created).fold(newest?, Ord::max);
-    latest.checked_add(QUIET).ok().filter(|at| *at > seen.now)
+pub fn quiet_at(observed: &Observed) -> Option<Timestamp> {
+    predecessors(observed).first()?;
+    let all = Kind::ALL.into_iter().flat_map(|kind| kind.observed(observed));
+    let newest = all
+        .filter(|it| observed.origin.ownership(it) == Ownership::Inherited)
+        .filter_map(|it| it.created)
+        .max();
+    let latest =
+        observed.claims.iter().filter_map(|it| it.created).chain(observed.created).fold(newest?, Ord::max);
+    latest.checked_add(QUIET).ok().filter(|at| *at > observed.now)
 }
 
 /// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
-pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
-    let labelled: Vec<_> = claims::with_data(seen).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
+pub fn awaited(observed: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
+    let labelled: Vec<_> =
+        claims::with_data(observed).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
     let replicas = record.map_or(wanted.spec.effective_replicas(), |record| count(record.members.len()));
     let is_back =
-        labelled.iter().any(|it| is_restored(seen, it))
-            || seen.status.conditions.iter().any(|it| {
+        labelled.iter().any(|it| is_restored(observed, it))
+            || observed.status.conditions.iter().any(|it| {
                 it.reason == reconciled::DATA_MISSING || it.reason == reconciled::WAITING_FOR_RESTORE
             });
-    let is_recent = labelled.iter().filter_map(|it| it.created).any(|at| seen.now.duration_since(at) < QUIET);
+    let is_recent =
+        labelled.iter().filter_map(|it| it.created).any(|at| observed.now.duration_since(at) < QUIET);
     if is_back && is_recent && count(labelled.len()) < replicas {
         return Some("waiting for the other PVCs to be restored".to_owned());
     }
-    predecessors(seen).first().filter(|_| !seen.origin.starts_empty())?;
-    let is_absent = |item: &Item| item.kind.observed(seen).iter().all(|object| object.name != item.name);
+    predecessors(observed).first().filter(|_| !observed.origin.starts_empty())?;
+    let is_absent = |item: &Item| item.kind.observed(observed).iter().all(|object| object.name != item.name);
     let absent: Vec<_> = inventory::needed(wanted).filter(is_absent).collect();
     if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
         return Some(format!(
@@ -68,7 +74,7 @@ pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) ->
              backup. If you meant to create a new cluster, give it another name"
         ));
     }
-    quiet_at(seen)?;
+    quiet_at(observed)?;
     let has_state = |item: &&Item| {
         item.kind == Kind::StatefulSet
             || matches!(item.part, Part::EtcdMembers | Part::DataRecord | Part::Service)
@@ -80,8 +86,8 @@ pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) ->
 }
 
 /// The patches that make the objects its own again. Those that show the predecessor come after PVCs and CAs.
-pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
-    let (origin, predecessors) = (&seen.origin, predecessors(seen));
+pub fn patches<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
+    let (origin, predecessors) = (&observed.origin, predecessors(observed));
     let labels = json!({CLUSTER_UID: origin.uid});
     let patch = |what, version: &str, metadata: Value| Effect::Patch {
         what,
@@ -89,25 +95,27 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
         patch: json!({"metadata": metadata}),
     };
     let mut effects = Vec::new();
-    let are_outdated = copies::are_in_bucket(seen);
-    for claim in
-        seen.claims.iter().filter(|claim| !are_outdated && !claim.deleting && is_restored(seen, claim))
+    let are_outdated = copies::are_in_bucket(observed);
+    for claim in observed
+        .claims
+        .iter()
+        .filter(|claim| !are_outdated && !claim.deleting && is_restored(observed, claim))
     {
         let what = ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &claim.name);
         effects.push(patch(what, &claim.version, json!({"labels": labels})));
     }
     // Budgets are applied or deleted in each reconcile, whoever has left them.
     for item in inventory::all(wanted).into_iter().filter(|item| item.kind != Kind::PodDisruptionBudget) {
-        for object in item.kind.observed(seen).into_iter().filter(|it| item.is(it) && !it.deleting) {
+        for object in item.kind.observed(observed).into_iter().filter(|it| item.is(it) && !it.deleting) {
             let owner = origin.owner(&object.name);
             let is_due = match origin.ownership(object) {
                 // Go 1.10 names its owner in v1beta1, which is corrected when the object is next applied.
-                Ownership::Ours if origin.go.is_some() && seen.sets().any(go_template::is_in) => false,
+                Ownership::Ours if origin.go.is_some() && observed.sets().any(go_template::is_in) => false,
                 Ownership::Ours => Tie::of(&object.owners, &owner) == Tie::Outdated,
                 // Unless all objects have lost their owners, a user wants the CA to outlive the cluster.
                 Ownership::Orphaned => {
                     item.part != Part::Ca
-                        || seen.witnesses().any(|it| origin.ownership(it) == Ownership::Orphaned)
+                        || observed.witnesses().any(|it| origin.ownership(it) == Ownership::Orphaned)
                 }
                 // A user may have kept it from another cluster, and it must outlive this one too.
                 Ownership::Inherited if item.part == Part::Ca => {
@@ -129,10 +137,10 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
 
 /// The record with the uids of restored PVCs, if it knows none of the present ones. Otherwise each member would count
 /// as one that has lost its data.
-pub fn rebound(seen: &Observed, record: &Record) -> Option<Record> {
+pub fn rebound(observed: &Observed, record: &Record) -> Option<Record> {
     let mut new = record.clone();
     for member in new.members.iter_mut().filter(|member| !member.claim.is_empty()) {
-        match seen.etcd_claim(&member.name) {
+        match observed.etcd_claim(&member.name) {
             Some(claim) if claim.uid == member.claim => return None,
             Some(claim) if claim.labels.contains_key(CLUSTER_UID) => member.claim.clone_from(&claim.uid),
             _ => {}

@@ -4,7 +4,7 @@
 //! label has the uid of the Cluster. One with another uid takes over only after `clusterctl move`, or if a user says so:
 //! a copy from a backup must not take the control plane away from the original, and delete it with itself.
 
-use crate::cluster::model::facts::{ConfigMapFact, Seen};
+use crate::cluster::model::facts::{ConfigMapFact, Object};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 
@@ -16,20 +16,20 @@ pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
 pub const TAKE_OVER: &str = "k0smotron.io/take-over";
 
 /// The ConfigMap with the name of the root owner, whoever it belongs to.
-pub fn root_owner(seen: &Observed) -> Option<&Seen<ConfigMapFact>> {
-    seen.config_map(&seen.names().root_owner())
+pub fn root_owner(observed: &Observed) -> Option<&Object<ConfigMapFact>> {
+    observed.config_map(&observed.names().root_owner())
 }
 
 /// Its uid, if it belongs to this Cluster or to its predecessor.
-pub fn own_root_owner(seen: &Observed) -> Option<String> {
-    let root = root_owner(seen)?;
+pub fn own_root_owner(observed: &Observed) -> Option<String> {
+    let root = root_owner(observed)?;
     let holder = root.labels.get(CLUSTER_UID)?;
-    let names_it = |annotation| seen.origin.annotations.get(annotation) == Some(holder);
+    let names_it = |annotation| observed.origin.annotations.get(annotation) == Some(holder);
     // Unlike tools for backups, clusterctl gives the objects that it moves their new owner.
     let was_moved = names_it(HOSTED_AS)
-        && seen
-            .secret(&seen.names().accepted_spec())
-            .is_some_and(|record| record.controller.as_ref() == Some(&seen.origin.uid));
-    let succeeds = !seen.deleting && (was_moved || names_it(TAKE_OVER));
-    (*holder == seen.origin.uid || succeeds).then(|| root.uid.clone())
+        && observed
+            .secret(&observed.names().accepted_spec())
+            .is_some_and(|record| record.controller.as_ref() == Some(&observed.origin.uid));
+    let succeeds = !observed.deleting && (was_moved || names_it(TAKE_OVER));
+    (*holder == observed.origin.uid || succeeds).then(|| root.uid.clone())
 }

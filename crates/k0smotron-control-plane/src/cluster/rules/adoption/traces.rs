@@ -2,7 +2,7 @@
 
 use cluster_api::names::FINALIZER_ORPHAN;
 
-use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::ownership::Ownership;
@@ -33,7 +33,7 @@ impl Observed {
     }
 
     /// The Secrets that are generated only after a pod has been Ready.
-    pub(crate) fn witnesses(&self) -> impl Iterator<Item = &Seen<SecretFact>> {
+    pub(crate) fn witnesses(&self) -> impl Iterator<Item = &Object<SecretFact>> {
         let names = [self.names().secret("kubeconfig"), self.names().accepted_spec()];
         names
             .into_iter()

@@ -40,20 +40,21 @@ pub enum Defragment {
 }
 
 /// When the current or next defragmentation begins.
-pub fn start(seen: &Observed) -> Option<Timestamp> {
-    let runs = seen.storage().runs_etcd() && !mode::is_down(seen) && !go_template::has_cron_job(seen);
-    let schedule = seen.spec.defragmentation_times().filter(|_| runs)?.ok()?;
-    let last = seen.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
-    let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&seen.origin.uid));
+pub fn start(observed: &Observed) -> Option<Timestamp> {
+    let runs =
+        observed.storage().runs_etcd() && !mode::is_down(observed) && !go_template::has_cron_job(observed);
+    let schedule = observed.spec.defragmentation_times().filter(|_| runs)?.ok()?;
+    let last = observed.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
+    let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&observed.origin.uid));
     let share = f64::from(u16::from_be_bytes([first, second])) / 65536.0;
-    let mut after = last.or(seen.created).max(seen.now.checked_sub(SPREAD + LATEST).ok())?;
+    let mut after = last.or(observed.created).max(observed.now.checked_sub(SPREAD + LATEST).ok())?;
     loop {
         let scheduled = schedule.next_after(after)?;
         let spread = schedule
             .next_after(scheduled)
             .map_or(SPREAD, |next| SPREAD.min(next.duration_since(scheduled) / 2));
         let start = scheduled.checked_add(spread.mul_f64(share)).ok()?;
-        if seen.now.duration_since(start) < LATEST {
+        if observed.now.duration_since(start) < LATEST {
             return Some(start);
         }
         after = scheduled;
@@ -61,10 +62,10 @@ pub fn start(seen: &Observed) -> Option<Timestamp> {
 }
 
 /// The next step, if one is due, all members have answered, and none is changing (H-31). If etcd is full, a quorum is enough.
-pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) -> Option<Defragment> {
-    let answered = seen.databases.as_ref()?.yes()?;
-    let (membership, relieves) = (etcd?, space::needs_relief(seen));
-    let rule = if relieves { None } else { Some(seen.spec.defragmentation()?.1) };
+pub fn step(observed: &Observed, etcd: Option<&Membership>, members: &MemberStep) -> Option<Defragment> {
+    let answered = observed.databases.as_ref()?.yes()?;
+    let (membership, relieves) = (etcd?, space::needs_relief(observed));
+    let rule = if relieves { None } else { Some(observed.spec.defragmentation()?.1) };
     let record = membership.record.as_ref()?;
     let is_full = answered.iter().any(|member| member.full);
     let healthy =
@@ -76,23 +77,23 @@ pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) ->
     if !((healthy && is_complete) || (is_full && voters >= k0s::quorum(record.members.len()))) {
         return None;
     }
-    let compacted = seen
+    let compacted = observed
         .space
         .compacted
-        .filter(|(at, _)| seen.now.duration_since(*at) < RELIEF || !seen.defragmented.is_empty());
+        .filter(|(at, _)| observed.now.duration_since(*at) < RELIEF || !observed.defragmented.is_empty());
     if relieves && is_full && compacted.is_none() {
         return Some(Defragment::Compact(answered.first()?.pod.clone()));
     }
     // etcd counts freed pages only at a later write, and a full one takes none.
     let has_freed = is_full && compacted.is_some_and(|(_, dropped)| dropped);
-    let size = |member: &Database| DatabaseSize { quota: space::quota(seen, member), ..member.size };
+    let size = |member: &Database| DatabaseSize { quota: space::quota(observed, member), ..member.size };
     let due = answered.iter().filter(|member| {
         let gain = member.size.total.saturating_sub(member.size.in_use);
         (gain >= LEAST_GAIN || has_freed)
-            && !seen.defragmented.contains(&member.pod)
+            && !observed.defragmented.contains(&member.pod)
             && rule.is_none_or(|rule| size(member).meets(rule) == Ok(true))
     });
-    let (fitting, skipped): (Vec<_>, Vec<_>) = due.partition(|member| has_room(seen, member));
+    let (fitting, skipped): (Vec<_>, Vec<_>) = due.partition(|member| has_room(observed, member));
     if let Some(member) = fitting.into_iter().min_by_key(|member| (member.leader, &member.pod)) {
         return Some(Defragment::Member(member.clone()));
     }
@@ -104,6 +105,7 @@ pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) ->
 }
 
 /// etcd writes a copy of its data before it deletes the former file, and may crash if the volume is full.
-fn has_room(seen: &Observed, member: &Database) -> bool {
-    space::room(seen, member).is_none_or(|room| member.size.total.saturating_add(member.size.in_use) <= room)
+fn has_room(observed: &Observed, member: &Database) -> bool {
+    space::room(observed, member)
+        .is_none_or(|room| member.size.total.saturating_add(member.size.in_use) <= room)
 }

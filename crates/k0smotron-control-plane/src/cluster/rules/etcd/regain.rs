@@ -34,45 +34,49 @@ impl QuorumStep {
 }
 
 /// What the recovery does or waits for, unless other rules may go on.
-pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -> Option<Recovery> {
-    let (record, recovery) = (etcd.record.as_ref()?, seen.quorum_recovery());
+pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -> Option<Recovery> {
+    let (record, recovery) = (etcd.record.as_ref()?, observed.quorum_recovery());
     let step = |step| Some(Recovery { step: Some(DataStep::Quorum(Box::new(step))), ..Recovery::default() });
-    let name = recovery.as_ref().and_then(|it| it.pod(&seen.names()));
+    let name = recovery.as_ref().and_then(|it| it.pod(&observed.names()));
     // One that is ending is of an attempt that was cancelled.
-    let (pod, former): (Vec<_>, Vec<_>) =
-        seen.recovery.quorum.pods.iter().partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
+    let (pod, former): (Vec<_>, Vec<_>) = observed
+        .recovery
+        .quorum
+        .pods
+        .iter()
+        .partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
     if let Some(pod) = former.iter().find(|pod| !pod.deleting) {
         return step(QuorumStep::DeletePod(pod.name.clone()));
     }
     let Some(recovery) = recovery else {
-        seen.origin.annotations.get(RECOVER_ETCD)?;
+        observed.origin.annotations.get(RECOVER_ETCD)?;
         return step(
-            offer.and_then(|it| confirmed(seen, it)).map_or(QuorumStep::Withdraw, QuorumStep::Begin),
+            offer.and_then(|it| confirmed(observed, it)).map_or(QuorumStep::Withdraw, QuorumStep::Begin),
         );
     };
     let end = QuorumStep::Record(Box::new(record.clone()), None);
     let Some(name) = name else {
         let are_deleted = etcd.claims.iter().all(|claim| !record.retired.contains(&claim.uid));
-        return step(end).filter(|_| seen.ready() > 0 && are_deleted);
+        return step(end).filter(|_| observed.ready() > 0 && are_deleted);
     };
-    if is_cancelled(seen, record, &recovery) {
+    if is_cancelled(observed, record, &recovery) {
         return step(end);
     }
-    let earlier = seen.now - KILLING;
-    let stopping = unless_gone(earlier, seen.control_plane.as_ref(), &seen.pods)
-        .or_else(|| unless_gone(earlier, seen.etcd.as_ref(), &seen.etcd_pods));
+    let earlier = observed.now - KILLING;
+    let stopping = unless_gone(earlier, observed.control_plane.as_ref(), &observed.pods)
+        .or_else(|| unless_gone(earlier, observed.etcd.as_ref(), &observed.etcd_pods));
     if let Some(stopping) = stopping {
         return Some(Recovery { timer: stopping.timer.map(|at| at + KILLING), ..stopping });
     }
     // These pods belong to no StatefulSet, so their changes trigger no reconcile.
     let wait = |message: String, seconds| {
-        let timer = seen.now.checked_add(SignedDuration::from_secs(seconds)).ok();
+        let timer = observed.now.checked_add(SignedDuration::from_secs(seconds)).ok();
         Some(Recovery { timer, progress: Some((reasons::FILLING_VOLUME, message)), ..Recovery::default() })
     };
     if let Some(pod) = former.first() {
         return wait(format!("waiting for pod {} to end", pod.name), 1);
     }
-    if seen.etcd.is_none() {
+    if observed.etcd.is_none() {
         return wait(
             "waiting for the StatefulSet of etcd, from whose template the next pod is made".to_owned(),
             2,
@@ -107,30 +111,30 @@ pub fn next(seen: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -
 }
 
 /// Whether no member may change, and so no PVC be deleted, because the API is not back yet (H-125).
-pub fn holds_members(seen: &Observed) -> bool {
-    seen.ready() == 0 && seen.quorum_recovery().is_some()
+pub fn holds_members(observed: &Observed) -> bool {
+    observed.ready() == 0 && observed.quorum_recovery().is_some()
 }
 
 /// The recovery that the user has asked for. The confirmation fits only the data that the user has been shown.
-fn confirmed(seen: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecovery> {
+fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecovery> {
     let confirmation =
-        offer.confirmation.clone().filter(|it| seen.origin.annotations.get(RECOVER_ETCD) == Some(it))?;
+        offer.confirmation.clone().filter(|it| observed.origin.annotations.get(RECOVER_ETCD) == Some(it))?;
     let survivor = offer.members.iter().find(|it| Some(&it.name) == offer.survivor.as_ref())?;
     Some(QuorumRecovery {
         stage: Stage::Checking,
         survivor: survivor.name.clone(),
-        claim: seen.etcd_claim(&survivor.name)?.uid.clone(),
+        claim: observed.etcd_claim(&survivor.name)?.uid.clone(),
         confirmation,
         // As in a restore: no database writes once a microsecond, so no client has seen this revision.
-        bump: seen.now.as_microsecond().saturating_sub(survivor.revision?).max(1),
+        bump: observed.now.as_microsecond().saturating_sub(survivor.revision?).max(1),
     })
 }
 
-fn is_cancelled(seen: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
-    let has_volume = seen.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
-    let is_wanted = seen.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
-        && lacks_quorum(seen, record)
-        && deleted::of(seen).is_none();
+fn is_cancelled(observed: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
+    let has_volume = observed.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
+    let is_wanted = observed.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
+        && lacks_quorum(observed, record)
+        && deleted::of(observed).is_none();
     !has_volume || (recovery.stage == Stage::Checking && !is_wanted)
 }
 

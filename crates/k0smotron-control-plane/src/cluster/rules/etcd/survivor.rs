@@ -16,35 +16,36 @@ use crate::cluster::rules::mode;
 use crate::cluster::rules::permits::Blocker;
 
 /// Whether fewer members are Ready than a quorum needs.
-pub fn lacks_quorum(seen: &Observed, record: &Record) -> bool {
-    let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
+pub fn lacks_quorum(observed: &Observed, record: &Record) -> bool {
+    let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
     let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
     voters.count() < quorum(record.members.len())
 }
 
 /// Whether each member is asked for the others, because neither a record nor a quorum tells who they are.
-pub fn lacks_record(seen: &Observed) -> bool {
-    !seen.etcd_pods.is_empty()
-        && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
-        && seen.etcd_record().is_none()
-        && !mode::is_down(seen)
-        && !go_template::is_in_etcd(seen)
+pub fn lacks_record(observed: &Observed) -> bool {
+    !observed.etcd_pods.is_empty()
+        && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
+        && observed.etcd_record().is_none()
+        && !mode::is_down(observed)
+        && !go_template::is_in_etcd(observed)
 }
 
 /// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so
 /// the condition must have reported the loss.
-pub fn is_looked_for(seen: &Observed) -> bool {
-    find(&seen.status.conditions, etcd_healthy::TYPE).is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
-        && !seen.stops_for_quorum()
-        && seen.etcd_record().is_some_and(|record| lacks_quorum(seen, &record))
+pub fn is_looked_for(observed: &Observed) -> bool {
+    find(&observed.status.conditions, etcd_healthy::TYPE)
+        .is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
+        && !observed.stops_for_quorum()
+        && observed.etcd_record().is_some_and(|record| lacks_quorum(observed, &record))
 }
 
 /// The offer, once the members have been asked. `blocker` is what the table of permits has against a recovery.
-pub fn offer(seen: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {
-    let (answers, record) = (seen.recovery.quorum.answers.as_ref()?, etcd.record.as_ref()?);
+pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {
+    let (answers, record) = (observed.recovery.quorum.answers.as_ref()?, etcd.record.as_ref()?);
     // A learner is never used, because it may not have received the data yet.
     let members: Vec<_> =
-        record.members.iter().map(|it| finding(seen, etcd, &it.name, answers.get(&it.name))).collect();
+        record.members.iter().map(|it| finding(observed, etcd, &it.name, answers.get(&it.name))).collect();
     let usable: Vec<_> = members.iter().filter(|it| it.problem.is_none()).collect();
     let answering = members.iter().filter(|it| it.revision.is_some()).count();
     let survivor = if answers.values().any(|it| it.has_corruption_alarm) {
@@ -61,7 +62,7 @@ pub fn offer(seen: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Op
              support; restore a Snapshot"
             .to_owned())
     } else if let Some(blocker) = blocker {
-        Err(explain(seen, blocker))
+        Err(explain(observed, blocker))
     } else {
         // Of equal members the first, because fewer pods start beside it.
         usable.iter().rev().max_by_key(|it| it.revision).ok_or_else(|| {
@@ -71,15 +72,15 @@ pub fn offer(seen: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Op
         })
     };
     let confirmation = survivor.as_ref().ok().map(|it| {
-        let claim = seen.etcd_claim(&it.name).map(|claim| &claim.uid);
-        digest(&json!([seen.origin.uid, record.cluster, claim, it.revision]))[..10].to_owned()
+        let claim = observed.etcd_claim(&it.name).map(|claim| &claim.uid);
+        digest(&json!([observed.origin.uid, record.cluster, claim, it.revision]))[..10].to_owned()
     });
     let (survivor, refusal) = (survivor.as_ref().ok().map(|it| it.name.clone()), survivor.err());
     Some(RecoveryOffer { members, survivor, confirmation, refusal })
 }
 
-fn finding(seen: &Observed, etcd: &Membership, name: &str, answer: Option<&Answer>) -> MemberFinding {
-    let pod = seen.etcd_pods.iter().find(|pod| pod.name == name);
+fn finding(observed: &Observed, etcd: &Membership, name: &str, answer: Option<&Answer>) -> MemberFinding {
+    let pod = observed.etcd_pods.iter().find(|pod| pod.name == name);
     let problem = match answer {
         Some(_) if etcd.has_durable_data(name) => None,
         Some(_) => Some("its PVC has been deleted or replaced".to_owned()),
@@ -99,13 +100,13 @@ fn finding(seen: &Observed, etcd: &Membership, name: &str, answer: Option<&Answe
 }
 
 /// The node of a pod that cannot be stopped, because that node is down.
-pub fn dead_node(seen: &Observed) -> Option<&str> {
-    let mut pods = seen.etcd_pods.iter().chain(&seen.pods);
-    pods.find(|pod| seen.placement.stranded_since(pod).is_some())?.fact.node.as_deref()
+pub fn dead_node(observed: &Observed) -> Option<&str> {
+    let mut pods = observed.etcd_pods.iter().chain(&observed.pods);
+    pods.find(|pod| observed.placement.stranded_since(pod).is_some())?.fact.node.as_deref()
 }
 
-fn explain(seen: &Observed, blocker: Blocker) -> String {
-    match (blocker, dead_node(seen)) {
+fn explain(observed: &Observed, blocker: Blocker) -> String {
+    match (blocker, dead_node(observed)) {
         (Blocker::PodOnDeadNode, Some(node)) => {
             format!(
                 "pods may still run on node {node}, which is down; start the node again, or power it off \

@@ -6,7 +6,7 @@ use serde_json::json;
 use takeover::hosted::{self, KEPT};
 
 use super::{go_template, recognition};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inputs;
@@ -29,49 +29,49 @@ pub enum Conversion {
 
 /// The digest of what converts a kept StatefulSet when it changes. It has the effective images and no address, so a
 /// manifest without the values that Go has filled in changes nothing.
-pub fn inputs(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> String {
+pub fn inputs(observed: &Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> String {
     let mut spec = wanted.spec.clone();
     (spec.image, spec.version, spec.external_address) = (None, None, None);
     spec.storage.get_or_insert_default().etcd.get_or_insert_default().image = None;
     let plain = Wanted { spec: &spec, ..wanted.clone() };
     let own = if set.name == wanted.names.etcd() {
-        let replaced = seen.origin.annotations.get("k0smotron.io/replace-etcd-member");
+        let replaced = observed.origin.annotations.get("k0smotron.io/replace-etcd-member");
         json!([inputs::etcd(&plain), wanted.etcd_image, spec.etcd_replicas(), replaced])
     } else {
-        json!([inputs::control_plane(&plain, seen.source.digest()), wanted.image])
+        json!([inputs::control_plane(&plain, observed.source.digest()), wanted.image])
     };
-    let sizes: Vec<_> = growing(seen, wanted, set).into_iter().map(|size| size.wanted).collect();
+    let sizes: Vec<_> = growing(observed, wanted, set).into_iter().map(|size| size.wanted).collect();
     format!("{KEPT}:{}", digest(&json!([own, sizes])))
 }
 
-fn growing<'a>(seen: &'a Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Vec<volumes::Size<'a>> {
-    volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows()).collect()
+fn growing<'a>(observed: &'a Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> Vec<volumes::Size<'a>> {
+    volumes::sizes(observed, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows()).collect()
 }
 
 /// Whether etcd keeps Go's template. One that wakes up has no pod that would restart.
-pub fn etcd_stays(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    seen.etcd.as_ref().is_some_and(|set| {
+pub fn etcd_stays(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    observed.etcd.as_ref().is_some_and(|set| {
         go_template::is_in(set)
             && set.fact.replicas > 0
-            && set.annotation(INPUTS) == Some(&inputs(seen, wanted, set))
+            && set.annotation(INPUTS) == Some(&inputs(observed, wanted, set))
     })
 }
 
 /// The same for the control plane. `endpoint` is the digest of its address.
-pub fn of_control_plane(seen: &Observed, wanted: &Wanted<'_>, endpoint: &str) -> Conversion {
-    let Some(set) = seen.control_plane.as_ref().filter(|set| go_template::is_in(set)) else {
+pub fn of_control_plane(observed: &Observed, wanted: &Wanted<'_>, endpoint: &str) -> Conversion {
+    let Some(set) = observed.control_plane.as_ref().filter(|set| go_template::is_in(set)) else {
         return Conversion::Done;
     };
     if set.fact.replicas == 0 {
-        let has_stopped = seen.pods.is_empty() && set.fact.current;
+        let has_stopped = observed.pods.is_empty() && set.fact.current;
         return if has_stopped { Conversion::Done } else { Conversion::Stopping };
     }
-    let is_same = set.annotation(INPUTS) == Some(&inputs(seen, wanted, set))
+    let is_same = set.annotation(INPUTS) == Some(&inputs(observed, wanted, set))
         && set.annotation(ENDPOINT) == Some(endpoint);
     let former = recognition::record(Some(set)).and_then(|record| record.restart_at);
     let has_consent = wanted.restart_at().0.is_some_and(|value| Some(value) != former.as_deref());
     match harm(wanted).filter(|_| !has_consent) {
-        Some(harm) if !is_same || seen.holds_address => Conversion::NeedsConsent(harm),
+        Some(harm) if !is_same || observed.holds_address => Conversion::NeedsConsent(harm),
         _ if is_same => Conversion::NotDue,
         _ if has_peers(wanted) => Conversion::Stopping,
         _ => Conversion::Done,
@@ -101,11 +101,11 @@ fn harm(wanted: &Wanted<'_>) -> Option<String> {
 }
 
 /// What the kept pods lack, and how they get it.
-pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) -> Option<String> {
+pub fn pending(observed: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) -> Option<String> {
     let remedy = |prefix: &str| {
         format!(
             "kubectl annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={prefix}$(date +%s)",
-            seen.origin.namespace, seen.origin.name
+            observed.origin.namespace, observed.origin.name
         )
     };
     if let Conversion::NeedsConsent(harm) = conversion {
@@ -114,8 +114,8 @@ pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) ->
             remedy("")
         ));
     }
-    let message = |set: &Seen<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
-        fields.extend(growing(seen, wanted, set).iter().map(|size| size.field));
+    let message = |set: &Object<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
+        fields.extend(growing(observed, wanted, set).iter().map(|size| size.field));
         let harm = harm.map_or_default(|harm| format!(", although {harm}"));
         (!fields.is_empty()).then(|| {
             format!(
@@ -127,12 +127,12 @@ pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) ->
             )
         })
     };
-    let control_plane = seen.control_plane.as_ref().filter(|_| *conversion == Conversion::NotDue);
+    let control_plane = observed.control_plane.as_ref().filter(|_| *conversion == Conversion::NotDue);
     let of_control_plane = control_plane.and_then(|set| {
         message(set, hosted::pending_in_control_plane(wanted.spec, &set.fact.template()), harm(wanted), "")
     });
     of_control_plane.or_else(|| {
-        let set = seen.etcd.as_ref().filter(|_| etcd_stays(seen, wanted))?;
+        let set = observed.etcd.as_ref().filter(|_| etcd_stays(observed, wanted))?;
         message(
             set,
             hosted::pending_in_etcd(wanted.spec, &set.fact.template(), set.fact.replicas),

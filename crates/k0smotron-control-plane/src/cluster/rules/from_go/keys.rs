@@ -36,20 +36,20 @@ fn have_same_cas(go: &FromGo, cas: Option<&str>) -> bool {
 }
 
 /// The value of [`FORMER_END`] for the successor of a certificate.
-pub fn former_end(seen: &Observed, wanted: &Wanted<'_>, certificate: EtcdCertificate) -> Option<String> {
-    let is_copied = certificate == EtcdCertificate::ApiserverEtcdClient && go_template::has_go_pods(seen);
-    Some(seen.secret(&certificate.secret(wanted)).filter(|_| is_copied)?.fact.validity?.1.to_string())
+pub fn former_end(observed: &Observed, wanted: &Wanted<'_>, certificate: EtcdCertificate) -> Option<String> {
+    let is_copied = certificate == EtcdCertificate::ApiserverEtcdClient && go_template::has_go_pods(observed);
+    Some(observed.secret(&certificate.secret(wanted)).filter(|_| is_copied)?.fact.validity?.1.to_string())
 }
 
 /// What changes the time at which control plane pods restart for their certificates.
-pub fn expiry(seen: &Observed, wanted: &Wanted<'_>) -> Expiry {
+pub fn expiry(observed: &Observed, wanted: &Wanted<'_>) -> Expiry {
     let Some(record) =
-        recognition::record(seen.control_plane.as_ref()).filter(|_| go_template::has_go_pods(seen))
+        recognition::record(observed.control_plane.as_ref()).filter(|_| go_template::has_go_pods(observed))
     else {
         return Expiry::default();
     };
     let copied = || {
-        let secret = seen.secret(&EtcdCertificate::ApiserverEtcdClient.secret(wanted))?;
+        let secret = observed.secret(&EtcdCertificate::ApiserverEtcdClient.secret(wanted))?;
         let renewed = secret.fact.validity?.0.checked_add(UNTIL_MOUNTED).ok()?;
         Some((renewed, secret.annotation(FORMER_END)?.parse().ok()?))
     };
@@ -57,42 +57,49 @@ pub fn expiry(seen: &Observed, wanted: &Wanted<'_>) -> Expiry {
 }
 
 /// The state of Go's kubeconfig, if it stays until half of its lifetime is over.
-pub fn kubeconfig(seen: &Observed, cas: Option<&str>, server: &str) -> Option<KubeconfigState> {
-    let go = seen.origin.go.as_ref()?;
-    let found = seen.secret(&seen.names().secret("kubeconfig"))?;
-    let metadata = seen.spec.kubeconfig_secret_metadata.iter();
-    let stays = seen.origin.controls(found)
+pub fn kubeconfig(observed: &Observed, cas: Option<&str>, server: &str) -> Option<KubeconfigState> {
+    let go = observed.origin.go.as_ref()?;
+    let found = observed.secret(&observed.names().secret("kubeconfig"))?;
+    let metadata = observed.spec.kubeconfig_secret_metadata.iter();
+    let stays = observed.origin.controls(found)
         && found.annotation(ISSUED_FOR).is_none()
         && have_same_cas(go, cas)
-        && seen.spec.kubeconfig.is_none()
+        && observed.spec.kubeconfig.is_none()
         && metadata.flat_map(|it| it.labels.keys()).all(|key| found.labels.contains_key(key))
         // A new address converts the control plane.
-        && found.fact.server.as_ref().is_some_and(|it| it == server || (go_template::is_in_control_plane(seen) && !is_former_pod(seen, it)));
-    stays.then(|| KubeconfigState::by_age(&found.fact, seen.now))
+        && found.fact.server.as_ref().is_some_and(|it| it == server || (go_template::is_in_control_plane(observed) && !is_former_pod(observed, it)));
+    stays.then(|| KubeconfigState::by_age(&found.fact, observed.now))
 }
 
 /// For a Service of type ClusterIP, Go writes the address of a pod, which leads nowhere once that pod is gone.
-fn is_former_pod(seen: &Observed, server: &str) -> bool {
-    let pods = seen.pods.iter().filter_map(|pod| pod.fact.ip.as_ref());
-    let mut known = pods.chain(seen.services.iter().flat_map(|service| &service.fact.cluster_ips));
+fn is_former_pod(observed: &Observed, server: &str) -> bool {
+    let pods = observed.pods.iter().filter_map(|pod| pod.fact.ip.as_ref());
+    let mut known = pods.chain(observed.services.iter().flat_map(|service| &service.fact.cluster_ips));
     let address = server.trim_start_matches("https://").parse::<SocketAddr>();
-    seen.spec.is_internal() && address.is_ok_and(|it| known.all(|ip| ip.parse() != Ok(it.ip())))
+    observed.spec.is_internal() && address.is_ok_and(|it| known.all(|ip| ip.parse() != Ok(it.ip())))
 }
 
 /// Whether the certificate that new workers get for Go's proxy needs no renewal yet.
-pub fn proxy_lasts(seen: &Observed) -> bool {
-    let of_go = seen.secret(&seen.names().worker_proxy()).filter(|it| it.annotation(ISSUED_FOR).is_none());
-    of_go.and_then(|it| it.fact.validity).is_some_and(|(_, until)| until.duration_since(seen.now) > NOTICE)
+pub fn proxy_lasts(observed: &Observed) -> bool {
+    let of_go =
+        observed.secret(&observed.names().worker_proxy()).filter(|it| it.annotation(ISSUED_FOR).is_none());
+    of_go
+        .and_then(|it| it.fact.validity)
+        .is_some_and(|(_, until)| until.duration_since(observed.now) > NOTICE)
 }
 
 /// Certificates that expire unless the user acts: from when to warn, and the warning.
-pub fn warnings(seen: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, String)> {
-    let Some(record) = recognition::record(seen.control_plane.as_ref().filter(|set| go_template::is_in(set)))
+pub fn warnings(observed: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, String)> {
+    let Some(record) =
+        recognition::record(observed.control_plane.as_ref().filter(|set| go_template::is_in(set)))
     else {
         return Vec::new();
     };
-    let started =
-        seen.pods.first().filter(|_| wanted.loses_data_with_its_pod()).and_then(|it| it.fact.running_since);
+    let started = observed
+        .pods
+        .first()
+        .filter(|_| wanted.loses_data_with_its_pod())
+        .and_then(|it| it.fact.running_since);
     let all = [
         (
             record.proxy_until,

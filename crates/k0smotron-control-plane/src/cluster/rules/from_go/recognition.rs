@@ -3,89 +3,92 @@
 use takeover::hosted::{self, Obstacle, Record, Set, TAKEN_OVER};
 
 use super::go_template;
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::labels::{CLUSTER_UID, FromGo};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::template::LAYOUT;
 use crate::cluster::rules::adoption::root_owner::root_owner;
 
 /// The StatefulSets of this cluster that Go has managed last, unless the cluster is being deleted.
-pub fn unclaimed(seen: &Observed) -> impl Iterator<Item = &Seen<SetFact>> {
-    let belongs = |set: &Seen<SetFact>| {
-        seen.origin.ownership(set).is_writable()
-            || root_owner(seen).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
+pub fn unclaimed(observed: &Observed) -> impl Iterator<Item = &Object<SetFact>> {
+    let belongs = |set: &Object<SetFact>| {
+        observed.origin.ownership(set).is_writable()
+            || root_owner(observed).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
     };
-    let is_unclaimed = |set: &Seen<SetFact>| {
+    let is_unclaimed = |set: &Object<SetFact>| {
         if go_template::is_in(set) {
             // Go leaves our annotations when it comes back, but removes this label.
-            let service = seen.service(&seen.names().service(seen.spec.service_type()));
+            let service = observed.service(&observed.names().service(observed.spec.service_type()));
             return service.is_some_and(|it| !it.labels.contains_key(CLUSTER_UID));
         }
         // Either mark is enough, so that one of ours is still repaired after somebody has removed the other.
         let is_marked = set.annotation(LAYOUT).is_some() || set.labels.contains_key(CLUSTER_UID);
         !is_marked || set.fact.go.as_ref().is_some_and(|go| go.has_go_template)
     };
-    seen.control_plane
+    observed
+        .control_plane
         .iter()
-        .chain(&seen.etcd)
-        .filter(move |set| !seen.deleting && belongs(set) && is_unclaimed(set))
+        .chain(&observed.etcd)
+        .filter(move |set| !observed.deleting && belongs(set) && is_unclaimed(set))
 }
 
 /// Whether there are any.
-pub fn is_due(seen: &Observed) -> bool {
-    unclaimed(seen).next().is_some()
+pub fn is_due(observed: &Observed) -> bool {
+    unclaimed(observed).next().is_some()
 }
 
 /// What their shape or state has against the take-over.
-pub fn obstacle(seen: &Observed) -> Option<Obstacle> {
-    let [control_plane, etcd] = own_sets(seen).map(|set| {
-        let Seen { name, fact, .. } = set?;
+pub fn obstacle(observed: &Observed) -> Option<Obstacle> {
+    let [control_plane, etcd] = own_sets(observed).map(|set| {
+        let Object { name, fact, .. } = set?;
         Some(fact.go.as_deref().cloned().unwrap_or_else(|| Set { name: name.clone(), ..Set::default() }))
     });
-    let is_ours = |set: &Set| unclaimed(seen).all(|it| it.name != set.name);
-    hosted::obstacle(&seen.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
+    let is_ours = |set: &Set| unclaimed(observed).all(|it| it.name != set.name);
+    hosted::obstacle(&observed.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
 }
 
 /// The StatefulSets of the control plane and of etcd, unless a cluster of another name controls them.
-fn own_sets(seen: &Observed) -> [Option<&Seen<SetFact>>; 2] {
-    let is_own = |set: &&Seen<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name);
-    [&seen.control_plane, &seen.etcd].map(|set| set.as_ref().filter(is_own))
+fn own_sets(observed: &Observed) -> [Option<&Object<SetFact>>; 2] {
+    let is_own = |set: &&Object<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.origin.name);
+    [&observed.control_plane, &observed.etcd].map(|set| set.as_ref().filter(is_own))
 }
 
 /// The record of the take-over of a StatefulSet.
-pub fn record(set: Option<&Seen<SetFact>>) -> Option<Record> {
+pub fn record(set: Option<&Object<SetFact>>) -> Option<Record> {
     Record::parse(set?.annotation(TAKEN_OVER)?)
 }
 
 /// What the cluster has from Go, if it has created any of the StatefulSets.
-pub fn inherited(seen: &Observed) -> Option<Box<FromGo>> {
-    let [control_plane, etcd] = own_sets(seen).map(|set| {
+pub fn inherited(observed: &Observed) -> Option<Box<FromGo>> {
+    let [control_plane, etcd] = own_sets(observed).map(|set| {
         let is_taken_over = set?.annotation(TAKEN_OVER).is_some();
         let go = set?.fact.go.as_ref().filter(|go| go.has_go_template || is_taken_over)?;
         Some(go.selector.clone())
     });
-    let authorities = seen.sets().find_map(|set| record(Some(set))).map(|it| it.authorities);
+    let authorities = observed.sets().find_map(|set| record(Some(set))).map(|it| it.authorities);
     (control_plane.is_some() || etcd.is_some()).then(|| Box::new(FromGo { control_plane, etcd, authorities }))
 }
 
 /// Forgets what we have recorded before a stay with Go, during which anything may have changed.
-pub fn forget(seen: &mut Observed) {
-    let names: Vec<_> = unclaimed(seen).map(|set| set.name.clone()).collect();
-    for set in seen.control_plane.iter_mut().chain(&mut seen.etcd).filter(|set| names.contains(&set.name)) {
+pub fn forget(observed: &mut Observed) {
+    let names: Vec<_> = unclaimed(observed).map(|set| set.name.clone()).collect();
+    for set in
+        observed.control_plane.iter_mut().chain(&mut observed.etcd).filter(|set| names.contains(&set.name))
+    {
         let former = set.annotations.clone();
         set.annotations.retain(|key, _| key == TAKEN_OVER);
-        seen.forgotten.insert(set.name.clone(), former);
+        observed.forgotten.insert(set.name.clone(), former);
     }
-    seen.status.external_address = None;
-    if let Some(go) = &mut seen.origin.go {
+    observed.status.external_address = None;
+    if let Some(go) = &mut observed.origin.go {
         go.authorities = None;
     }
 }
 
 /// The size that Go gave etcd, which stays its least one until `storage.etcd.replicas` is set (T-6).
-pub fn members(seen: &Observed) -> i32 {
-    match unclaimed(seen).find(|set| set.name == seen.names().etcd()) {
+pub fn members(observed: &Observed) -> i32 {
+    match unclaimed(observed).find(|set| set.name == observed.names().etcd()) {
         Some(etcd) => etcd.fact.replicas,
-        None => record(seen.etcd.as_ref()).map_or(0, |record| record.members),
+        None => record(observed.etcd.as_ref()).map_or(0, |record| record.members),
     }
 }

@@ -5,7 +5,7 @@ use api::reasons::cluster::nodes_available::{MOST_NODES_DOWN, NODE_DOWN, VOLUME_
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
@@ -16,66 +16,71 @@ use crate::cluster::objects::script;
 const NODE_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
 
 /// The next pod to remove without its kubelet. It may still run, so it must have no data that counts.
-pub fn to_force<'a>(seen: &'a Observed, record: Option<&Record>) -> Option<&'a Seen<PodFact>> {
-    let controllers = seen.pods.iter().filter(|pod| is_stateless(seen, pod));
+pub fn to_force<'a>(observed: &'a Observed, record: Option<&Record>) -> Option<&'a Object<PodFact>> {
+    let controllers = observed.pods.iter().filter(|pod| is_stateless(observed, pod));
     // etcd refuses a member that it has removed, whatever is on its volume.
-    let former_members = seen.etcd_pods.iter().filter(|pod| {
+    let former_members = observed.etcd_pods.iter().filter(|pod| {
         let is_retired = |uid| record.is_some_and(|record| record.retired.contains(uid));
-        pod.deleting && seen.etcd_claim(&pod.name).is_some_and(|it| is_retired(&it.uid))
+        pod.deleting && observed.etcd_claim(&pod.name).is_some_and(|it| is_retired(&it.uid))
     });
-    let is_due = |pod: &&Seen<PodFact>| due_at(seen, pod).is_some_and(|at| at <= seen.now);
+    let is_due = |pod: &&Object<PodFact>| due_at(observed, pod).is_some_and(|at| at <= observed.now);
     controllers.chain(former_members).filter(|pod| !was_forced(pod)).find(is_due)
 }
 
 /// Only a finalizer holds such a pod.
-fn was_forced(pod: &Seen<PodFact>) -> bool {
+fn was_forced(pod: &Object<PodFact>) -> bool {
     pod.deleting && pod.fact.ending.is_none()
 }
 
-fn is_stateless(seen: &Observed, pod: &Seen<PodFact>) -> bool {
+fn is_stateless(observed: &Observed, pod: &Object<PodFact>) -> bool {
     // A pod of another revision may still have a data source that names no server.
-    let has_this_source = seen.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set));
-    seen.storage().allows_second_pod()
-        && !seen.storage().runs_nats()
+    let has_this_source = observed.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set));
+    observed.storage().allows_second_pod()
+        && !observed.storage().runs_nats()
         && !pod.fact.has_claim
         && has_this_source
 }
 
-fn due_at(seen: &Observed, pod: &Seen<PodFact>) -> Option<Timestamp> {
+fn due_at(observed: &Observed, pod: &Object<PodFact>) -> Option<Timestamp> {
     // A pod that is pinned to the node would otherwise be replaced in a tight loop.
-    let since = Some(seen.placement.stranded_since(pod)?).max(pod.created);
+    let since = Some(observed.placement.stranded_since(pod)?).max(pod.created);
     // After an outage of most nodes, the others are likely to return too.
-    since.max(seen.placement.most_ready_since)?.checked_add(NODE_TIMEOUT).ok()
+    since.max(observed.placement.most_ready_since)?.checked_add(NODE_TIMEOUT).ok()
 }
 
 /// The ordinal from which on the StatefulSet of the control plane creates no pod, because it waits for that one.
-pub fn blocked_from(seen: &Observed) -> Option<i32> {
-    let stranded = seen.pods.iter().filter(|pod| seen.placement.stranded_since(pod).is_some());
-    stranded.filter_map(Seen::ordinal).min().filter(|_| !seen.storage().runs_nats())
+pub fn blocked_from(observed: &Observed) -> Option<i32> {
+    let stranded = observed.pods.iter().filter(|pod| observed.placement.stranded_since(pod).is_some());
+    stranded.filter_map(Object::ordinal).min().filter(|_| !observed.storage().runs_nats())
 }
 
-pub fn most_are_down(seen: &Observed) -> bool {
-    seen.placement.down * 2 > seen.placement.nodes
+pub fn most_are_down(observed: &Observed) -> bool {
+    observed.placement.down * 2 > observed.placement.nodes
 }
 
 /// When a pod is due. The nodes of a hosting cluster are watched only once a pod there fails to end.
-pub fn timer(seen: &Observed) -> Option<Timestamp> {
-    let overdue =
-        |pod: &Seen<PodFact>| Some(pod.fact.ending.as_ref().filter(|_| seen.hosting != Hosting::Here)?.1);
-    let all = seen.pods.iter().chain(&seen.etcd_pods).filter_map(|pod| due_at(seen, pod).or(overdue(pod)));
-    all.filter(|at| *at > seen.now).min()
+pub fn timer(observed: &Observed) -> Option<Timestamp> {
+    let overdue = |pod: &Object<PodFact>| {
+        Some(pod.fact.ending.as_ref().filter(|_| observed.hosting != Hosting::Here)?.1)
+    };
+    let all = observed
+        .pods
+        .iter()
+        .chain(&observed.etcd_pods)
+        .filter_map(|pod| due_at(observed, pod).or(overdue(pod)));
+    all.filter(|at| *at > observed.now).min()
 }
 
 /// What waits for which node, and the remedy.
-pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
-    let pods = seen
+pub fn problem(observed: &Observed) -> Option<(Reason, String)> {
+    let pods = observed
         .etcd_pods
         .iter()
         .map(|pod| (pod, false))
-        .chain(seen.pods.iter().map(|pod| (pod, is_stateless(seen, pod))));
-    let stranded = pods.filter(|(pod, _)| seen.placement.stranded_since(pod).is_some());
+        .chain(observed.pods.iter().map(|pod| (pod, is_stateless(observed, pod))));
+    let stranded = pods.filter(|(pod, _)| observed.placement.stranded_since(pod).is_some());
     let Some((pod, moves)) = stranded.min_by_key(|(_, moves)| *moves) else {
-        let (claim, node) = seen.placement.stranded_claims.first_key_value()?;
+        let (claim, node) = observed.placement.stranded_claims.first_key_value()?;
         let message = format!(
             "PVC {claim} is tied to node {node}, which can no longer run its pod; the member is replaced \
              automatically if the other members have a quorum. Otherwise repair the node, or restore a \
@@ -84,7 +89,7 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
         return Some((VOLUME_STRANDED, message));
     };
     let (pod, node) = (&pod.name, pod.fact.node.as_ref()?);
-    let (reason, next) = if most_are_down(seen) {
+    let (reason, next) = if most_are_down(observed) {
         (
             MOST_NODES_DOWN,
             "most other nodes are not Ready either, so no pod is moved. Check the nodes and their network"
@@ -92,7 +97,7 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
         )
     } else if moves {
         (NODE_DOWN, "the pod holds no data, and is moved to another node automatically".to_owned())
-    } else if matches!(seen.storage().location(), Location::Pod | Location::Node) {
+    } else if matches!(observed.storage().location(), Location::Pod | Location::Node) {
         (
             NODE_DOWN,
             "the only copy of the database is on that node, so bring it back online. Deleting the Node or \

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{NodeSelectorRequirement, PersistentVolume};
 
-use crate::cluster::model::facts::{ClaimFact, NodeFact, PodFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, NodeFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::Tie;
 
@@ -11,20 +11,25 @@ use crate::cluster::model::placement::Tie;
 pub(super) const NODE_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
 
 /// The PVCs whose pods have found no node for a while.
-pub fn suspects(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let waits = |pod: &&Seen<PodFact>| {
+pub fn suspects(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+    let waits = |pod: &&Object<PodFact>| {
         pod.fact.is_unschedulable()
-            && pod.created.is_some_and(|at| seen.now.duration_since(at) >= NODE_TIMEOUT)
+            && pod.created.is_some_and(|at| observed.now.duration_since(at) >= NODE_TIMEOUT)
     };
-    let claims = seen.etcd_pods.iter().filter(waits).filter_map(|pod| seen.etcd_claim(&pod.name));
+    let claims = observed.etcd_pods.iter().filter(waits).filter_map(|pod| observed.etcd_claim(&pod.name));
     claims.filter(|it| it.fact.phase == "Bound")
 }
 
 /// The node to which a volume is tied, if that is gone. One that is being drained counts too if it has a second member,
 /// because the budget would block that drain for good.
-pub fn stranded_on(seen: &Observed, volume: &PersistentVolume, nodes: &[Seen<NodeFact>]) -> Option<String> {
+pub fn stranded_on(
+    observed: &Observed,
+    volume: &PersistentVolume,
+    nodes: &[Object<NodeFact>],
+) -> Option<String> {
     let tie = tie(volume)?;
-    let has_member = |node: &String| seen.etcd_pods.iter().any(|pod| pod.fact.node.as_ref() == Some(node));
+    let has_member =
+        |node: &String| observed.etcd_pods.iter().any(|pod| pod.fact.node.as_ref() == Some(node));
     let mut matching = nodes.iter().filter(|node| is_tied_to(&tie, node));
     matching.all(|node| !node.fact.schedulable && has_member(&node.name)).then(|| tie.1.clone())
 }
@@ -38,7 +43,7 @@ pub fn tie(volume: &PersistentVolume) -> Option<Tie> {
 }
 
 /// Whether this is that node.
-pub fn is_tied_to((key, name): &Tie, node: &Seen<NodeFact>) -> bool {
+pub fn is_tied_to((key, name): &Tie, node: &Object<NodeFact>) -> bool {
     node.name == *name || node.labels.get(key) == Some(name)
 }
 

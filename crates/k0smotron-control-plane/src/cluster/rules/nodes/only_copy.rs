@@ -4,7 +4,7 @@
 //! On a cordoned node etcd grows to three members, replaces the first one, and shrinks again.
 
 use super::local_volumes;
-use crate::cluster::model::facts::{ClaimFact, NodeFact, PodFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, NodeFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::{LocalData, Tie};
 use crate::cluster::model::storage::Location;
@@ -15,34 +15,43 @@ use crate::cluster::rules::storage::{claims, data_volume};
 /// The fewest members among which one can be replaced.
 const MEMBERS_OF_A_MOVE: i32 = 3;
 
-fn set(seen: &Observed) -> Set {
-    if seen.storage().runs_etcd() { Set::Etcd } else { Set::ControlPlane }
+fn set(observed: &Observed) -> Set {
+    if observed.storage().runs_etcd() { Set::Etcd } else { Set::ControlPlane }
 }
 
 /// Whether the cluster is meant to have one copy of data that matters.
-fn applies(seen: &Observed) -> bool {
-    let copies =
-        if set(seen) == Set::Etcd { seen.spec.etcd_replicas() } else { seen.spec.effective_replicas() };
-    copies == 1 && seen.spec.has_budgets() && !seen.is_disposable && set(seen).of(seen).is_some()
+fn applies(observed: &Observed) -> bool {
+    let copies = if set(observed) == Set::Etcd {
+        observed.spec.etcd_replicas()
+    } else {
+        observed.spec.effective_replicas()
+    };
+    copies == 1
+        && observed.spec.has_budgets()
+        && !observed.is_disposable
+        && set(observed).of(observed).is_some()
 }
 
 /// The pods of such a cluster that have a volume with its data, and their PVCs.
-pub fn claims(seen: &Observed) -> impl Iterator<Item = (&str, &Seen<ClaimFact>)> {
-    let applies = applies(seen) && seen.storage().location() == Location::Claims;
-    set(seen).pods(seen).iter().filter(move |_| applies).filter_map(|pod| {
-        let claim = claims::with_data(seen).find(|claim| claim.ordinal() == pod.ordinal())?;
+pub fn claims(observed: &Observed) -> impl Iterator<Item = (&str, &Object<ClaimFact>)> {
+    let applies = applies(observed) && observed.storage().location() == Location::Claims;
+    set(observed).pods(observed).iter().filter(move |_| applies).filter_map(|pod| {
+        let claim = claims::with_data(observed).find(|claim| claim.ordinal() == pod.ordinal())?;
         (claim.fact.phase == "Bound" && !claim.fact.volume.is_empty()).then_some((&*pod.name, claim))
     })
 }
 
 /// The pod of such a cluster that has its data in a hostPath, and its node.
-pub fn on_host_path(seen: &Observed) -> Option<(String, Tie)> {
-    let pod = seen.pods.first().filter(|_| applies(seen) && seen.storage().location() == Location::Node)?;
+pub fn on_host_path(observed: &Observed) -> Option<(String, Tie)> {
+    let pod = observed
+        .pods
+        .first()
+        .filter(|_| applies(observed) && observed.storage().location() == Location::Node)?;
     Some((pod.name.clone(), ("metadata.name".to_owned(), pod.fact.node.clone()?)))
 }
 
 /// What follows from a tie. `nodes` is empty if they cannot be read. The only node of a cluster is drained for a reboot at most.
-pub fn local_data(tie: &Tie, nodes: &[Seen<NodeFact>]) -> Option<LocalData> {
+pub fn local_data(tie: &Tie, nodes: &[Object<NodeFact>]) -> Option<LocalData> {
     let (own, others): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| local_volumes::is_tied_to(tie, node));
     (nodes.len() != 1).then(|| LocalData {
         node: own.first().map_or(&tie.1, |node| &node.name).clone(),
@@ -52,71 +61,72 @@ pub fn local_data(tie: &Tie, nodes: &[Seen<NodeFact>]) -> Option<LocalData> {
 }
 
 /// Whether no pod with the data may be evicted.
-pub fn is_pinned(seen: &Observed) -> bool {
-    !seen.placement.local_data.is_empty() || data_volume::is_in_a_pod(seen)
+pub fn is_pinned(observed: &Observed) -> bool {
+    !observed.placement.local_data.is_empty() || data_volume::is_in_a_pod(observed)
 }
 
 /// A pod with such a volume on a cordoned node. The first one comes first.
-pub fn draining(seen: &Observed) -> Option<(&String, &LocalData)> {
-    seen.placement.local_data.iter().find(|(_, data)| data.is_draining)
+pub fn draining(observed: &Observed) -> Option<(&String, &LocalData)> {
+    observed.placement.local_data.iter().find(|(_, data)| data.is_draining)
 }
 
 /// The member of etcd that has to move. Any but the first one leaves anyway.
-pub fn leaving(seen: &Observed) -> Option<&String> {
-    let (pod, data) = draining(seen)?;
-    let can_move = data.has_alternative && !go_template::is_in_etcd(seen);
-    (can_move && *pod == format!("{}-0", seen.names().etcd())).then_some(pod)
+pub fn leaving(observed: &Observed) -> Option<&String> {
+    let (pod, data) = draining(observed)?;
+    let can_move = data.has_alternative && !go_template::is_in_etcd(observed);
+    (can_move && *pod == format!("{}-0", observed.names().etcd())).then_some(pod)
 }
 
 /// The first pod of etcd while it is no member. `kubectl drain` repeats its eviction by name, also of a successor on another
 /// node, so it ends only if the budget allows that eviction now.
-pub fn removed(seen: &Observed) -> Option<String> {
-    let first = format!("{}-0", seen.names().etcd());
-    seen.etcd_record()?.members.iter().all(|it| it.name != first).then_some(first)
+pub fn removed(observed: &Observed) -> Option<String> {
+    let first = format!("{}-0", observed.names().etcd());
+    observed.etcd_record()?.members.iter().all(|it| it.name != first).then_some(first)
 }
 
 /// How many members etcd needs for a move, which lasts until the first one has joined again.
-pub fn members(seen: &Observed) -> Option<i32> {
+pub fn members(observed: &Observed) -> Option<i32> {
     let rejoins = || {
-        seen.status.etcd.as_ref().is_some_and(|it| it.shrinking_since.is_none()) && removed(seen).is_some()
+        observed.status.etcd.as_ref().is_some_and(|it| it.shrinking_since.is_none())
+            && removed(observed).is_some()
     };
-    (leaving(seen).is_some() || (!seen.placement.local_data.is_empty() && rejoins()))
+    (leaving(observed).is_some() || (!observed.placement.local_data.is_empty() && rejoins()))
         .then_some(MEMBERS_OF_A_MOVE)
 }
 
 /// Why a drain cannot end by itself, and the ways on.
-pub fn blocked_drain(seen: &Observed) -> Option<String> {
-    if data_volume::is_in_a_pod(seen) && seen.spec.has_budgets() {
-        let (node, _) = seen.placement.hosts.iter().find(|(_, host)| host.is_cordoned)?;
-        let remedy = data_volume::remedy(seen);
+pub fn blocked_drain(observed: &Observed) -> Option<String> {
+    if data_volume::is_in_a_pod(observed) && observed.spec.has_budgets() {
+        let (node, _) = observed.placement.hosts.iter().find(|(_, host)| host.is_cordoned)?;
+        let remedy = data_volume::remedy(observed);
         // The command needs a node for a pod.
-        let first = if seen.placement.nodes == 1 { "uncordon the node, and " } else { "" };
+        let first = if observed.placement.nodes == 1 { "uncordon the node, and " } else { "" };
         return Some(format!(
             "node {node} cannot be drained, because the database is on an emptyDir there; {first}move it to a PVC with: {remedy}"
         ));
     }
-    let (pod, LocalData { node, has_alternative, .. }) = draining(seen)?;
-    let (namespace, name) = (&seen.origin.namespace, &seen.origin.name);
+    let (pod, LocalData { node, has_alternative, .. }) = draining(observed)?;
+    let (namespace, name) = (&observed.origin.namespace, &observed.origin.name);
     // No budget protects a pod that is Pending.
-    if set(seen).pods(seen).iter().all(|it| it.name != *pod || it.fact.is_unschedulable()) {
+    if set(observed).pods(observed).iter().all(|it| it.name != *pod || it.fact.is_unschedulable()) {
         return Some(format!(
             "the only copy of the data is on node {node}, where its pod cannot start; uncordon the node, and do not delete it"
         ));
     }
-    let way = match (seen.storage().runs_etcd(), has_alternative) {
-        (true, _) if go_template::is_in_etcd(seen) => format!(
+    let way = match (observed.storage().runs_etcd(), has_alternative) {
+        (true, _) if go_template::is_in_etcd(observed) => format!(
             "uncordon it, and convert etcd so that it can move: kubectl annotate clusters.k0smotron.io -n {namespace} {name} \
              --overwrite k0smotron.io/restart-at=etcd/$(date +%s)"
         ),
         (true, true) => {
-            format!("make room for two more members, to which etcd then moves ({})", lack_of_room(seen)?)
+            format!("make room for two more members, to which etcd then moves ({})", lack_of_room(observed)?)
         }
         (true, false) => "add or uncordon another node, to which etcd then moves".to_owned(),
-        (false, _) if seen.spec.backup_source().is_err() => "copy the volume to another node".to_owned(),
+        (false, _) if observed.spec.backup_source().is_err() => "copy the volume to another node".to_owned(),
         (false, _) => format!(
             "{}take a Snapshot with `kubectl k0smotron backup -n {namespace} {name}` while no client writes, and restore it, \
              which creates a new volume",
-            if seen.spec.backup.is_some() { "" } else { "set spec.backup, " }
+            if observed.spec.backup.is_some() { "" } else { "set spec.backup, " }
         ),
     };
     Some(format!(
@@ -126,10 +136,10 @@ pub fn blocked_drain(seen: &Observed) -> Option<String> {
 }
 
 /// Why a member that a move needs does not start.
-fn lack_of_room(seen: &Observed) -> Option<String> {
-    let waits = |pod: &&Seen<PodFact>| {
+fn lack_of_room(observed: &Observed) -> Option<String> {
+    let waits = |pod: &&Object<PodFact>| {
         pod.fact.is_unschedulable()
-            && pod.created.is_some_and(|at| seen.now.duration_since(at) >= local_volumes::NODE_TIMEOUT)
+            && pod.created.is_some_and(|at| observed.now.duration_since(at) >= local_volumes::NODE_TIMEOUT)
     };
-    seen.pod_refusal().or_else(|| seen.etcd_pods.iter().find(waits)?.fact.problem.clone())
+    observed.pod_refusal().or_else(|| observed.etcd_pods.iter().find(waits)?.fact.problem.clone())
 }

@@ -9,9 +9,9 @@ use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::observed::{Observed, count};
 
 /// The reason of the first risk, and a message with all of them.
-pub fn of(seen: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, String)> {
-    let of_address = endpoint.and_then(|it| it.node.as_ref()).filter(|_| seen.nodes.len() > 1).map(|node| {
-        let policy = seen.spec.service.as_ref().and_then(|it| it.external_traffic_policy);
+pub fn of(observed: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, String)> {
+    let of_address = endpoint.and_then(|it| it.node.as_ref()).filter(|_| observed.nodes.len() > 1).map(|node| {
+        let policy = observed.spec.service.as_ref().and_then(|it| it.external_traffic_policy);
         let risk = if policy == Some(TrafficPolicy::Local) {
             "which with externalTrafficPolicy Local answers only while it runs a control plane pod"
         } else {
@@ -22,32 +22,33 @@ pub fn of(seen: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, Strin
         )
     });
     let reason = if of_address.is_some() { NODE_ADDRESS } else { QUORUM_IN_ONE_PLACE };
-    let all: Vec<_> = of_address.into_iter().chain(of_quorum(seen)).collect();
+    let all: Vec<_> = of_address.into_iter().chain(of_quorum(observed)).collect();
     (!all.is_empty()).then(|| (reason, all.join("; ")))
 }
 
 /// Why no worker may join yet (H-156). A cluster that has served without that hold may have workers already.
-pub fn address_needed(seen: &Observed, published: Option<&Endpoint>) -> Option<String> {
-    let last =
-        conditions::find(&seen.status.conditions, resilient::TYPE).filter(|it| it.reason == ADDRESS_NEEDED);
-    if seen.is_disposable || seen.nodes.len() == 1 || (last.is_none() && seen.has_served()) {
+pub fn address_needed(observed: &Observed, published: Option<&Endpoint>) -> Option<String> {
+    let last = conditions::find(&observed.status.conditions, resilient::TYPE)
+        .filter(|it| it.reason == ADDRESS_NEEDED);
+    if observed.is_disposable || observed.nodes.len() == 1 || (last.is_none() && observed.has_served()) {
         return None;
     }
     let Some(Endpoint { host, node, .. }) = published else { return Some(last?.message.clone()) };
     Some(format!(
         "no worker can join yet, because it would reach the API at node {}, and be cut off when that is replaced; set \
          spec.externalAddress to a name that leads to all nodes, or to {host} to accept that risk",
-        node.as_ref().filter(|_| last.is_some() || !seen.nodes.is_empty())?
+        node.as_ref().filter(|_| last.is_some() || !observed.nodes.is_empty())?
     ))
 }
 
-fn of_quorum(seen: &Observed) -> Option<String> {
-    let members = if seen.storage().runs_nats() { &seen.pods } else { &seen.etcd_pods };
+fn of_quorum(observed: &Observed) -> Option<String> {
+    let members = if observed.storage().runs_nats() { &observed.pods } else { &observed.etcd_pods };
     // On its way between three and five members, etcd has two of four on one of three nodes.
-    let is_passing = seen.storage().runs_etcd()
+    let is_passing = observed.storage().runs_etcd()
         && members.len() % 2 == 0
-        && count(members.len()) != seen.spec.etcd_replicas();
-    let placement = Some(&seen.placement).filter(|it| it.nodes > 1 && members.len() > 2 && !is_passing)?;
+        && count(members.len()) != observed.spec.etcd_replicas();
+    let placement =
+        Some(&observed.placement).filter(|it| it.nodes > 1 && members.len() > 2 && !is_passing)?;
     let crowded = |kind: &str, places: Vec<&String>| {
         let left_without = |place: &String| members.len() - places.iter().filter(|it| **it == place).count();
         let place = places.iter().find(|place| left_without(place) < quorum(members.len()))?;

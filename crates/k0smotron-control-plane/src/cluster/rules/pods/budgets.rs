@@ -6,7 +6,7 @@ use kube::ResourceExt as _;
 use kube::core::{Selector, SelectorExt as _};
 use reconcile::{Effect, ObjectId};
 
-use crate::cluster::model::facts::{BudgetFact, Seen};
+use crate::cluster::model::facts::{BudgetFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
@@ -17,32 +17,32 @@ use crate::cluster::rules::nodes::only_copy;
 
 /// Applies the budgets that help, and deletes the others.
 pub fn effects<Action>(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
     record: Option<&Record>,
     [template, etcd_template]: [Option<&Template>; 2],
 ) -> Vec<Effect<Action>> {
     let of_etcd = record.and_then(|record| policies::budget_of_etcd(wanted, record.members.len()));
     let mut candidates = [(policies::budget_of_control_plane(wanted), template), (of_etcd, etcd_template)];
-    if only_copy::is_pinned(seen) {
+    if only_copy::is_pinned(observed) {
         candidates[usize::from(wanted.runs_etcd())].0 =
-            policies::budget_of_only_copy(wanted, only_copy::removed(seen));
+            policies::budget_of_only_copy(wanted, only_copy::removed(observed));
     }
-    let is_ours = |budget: &&Seen<BudgetFact>| seen.origin.ownership(budget).is_generated();
+    let is_ours = |budget: &&Object<BudgetFact>| observed.origin.ownership(budget).is_generated();
     let needed = candidates.into_iter().filter_map(|(object, template)| {
         let (object, template) = (object?, template?);
-        let mut others = seen.budgets.iter().filter(|budget| !is_ours(budget));
+        let mut others = observed.budgets.iter().filter(|budget| !is_ours(budget));
         // The API server refuses to evict a pod that has two budgets.
         let is_taken = others.any(|other| other.name == object.name_any() || selects(&other.fact, template));
-        (!is_taken && !mode::is_down(seen)).then_some(object)
+        (!is_taken && !mode::is_down(observed)).then_some(object)
     });
     let needed: Vec<_> = needed.collect();
     let unneeded =
-        seen.budgets.iter().filter(is_ours).filter(|budget| {
+        observed.budgets.iter().filter(is_ours).filter(|budget| {
             !budget.deleting && needed.iter().all(|object| object.name_any() != budget.name)
         });
-    let delete = |budget: &Seen<BudgetFact>| Effect::Delete {
-        what: ObjectId::of::<PodDisruptionBudget>(&seen.origin.namespace, &budget.name),
+    let delete = |budget: &Object<BudgetFact>| Effect::Delete {
+        what: ObjectId::of::<PodDisruptionBudget>(&observed.origin.namespace, &budget.name),
         uid: budget.uid.clone(),
     };
     let deletions: Vec<_> = unneeded.map(delete).collect();

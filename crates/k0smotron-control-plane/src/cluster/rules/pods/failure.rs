@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
 use serde_json::{Map, Value};
 
-use crate::cluster::model::facts::{PodFact, Seen, list};
+use crate::cluster::model::facts::{Object, PodFact, list};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::is_less;
 use crate::cluster::model::quota::Shortage;
@@ -17,30 +17,30 @@ pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
 pub const NO_ROOM: &str = "Insufficient";
 
 /// A pod that fails where one of the `former` template would not, and how.
-pub fn of(seen: &Observed, which: Set, former: &Value) -> Option<String> {
-    let (set, pods) = (which.of(seen)?, which.pods(seen));
+pub fn of(observed: &Observed, which: Set, former: &Value) -> Option<String> {
+    let (set, pods) = (which.of(observed)?, which.pods(observed));
     let (former, present) = (&former["spec"], &set.fact.template()["spec"]);
     let is_placed_alike = placement(former) == placement(present);
     let has_grown = asks_for_more(former, present);
     // A pod that is ending still counts against a quota.
     let is_down = pods.iter().all(|pod| !pod.deleting && pod.fact.ready_since.is_none());
     let is_own_refusal = |why: &&str| has_grown || !is_placed_alike || Shortage::parse(why).is_none();
-    if let Some(why) = seen.refusal_in(set).filter(|why| is_down && is_own_refusal(why)) {
+    if let Some(why) = observed.refusal_in(set).filter(|why| is_down && is_own_refusal(why)) {
         return Some(format!("the next pod of {} is refused: {why}", set.name));
     }
-    let is_held_up = |pod: &Seen<PodFact>| {
+    let is_held_up = |pod: &Object<PodFact>| {
         let is_too_large = has_grown && pod.fact.is_unschedulable_for(NO_ROOM);
-        seen.placement.stranded_since(pod).is_some()
+        observed.placement.stranded_since(pod).is_some()
             || (is_placed_alike && !is_too_large && pod.fact.is_unschedulable())
     };
     let size = usize::try_from(set.fact.replicas).unwrap_or_default();
     let lacks_peers = which == Set::Etcd && pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(size);
-    let needs_etcd = which == Set::ControlPlane && seen.storage().runs_etcd();
-    let displaces_etcd = needs_etcd && has_grown && etcd_lacks_room(seen);
+    let needs_etcd = which == Set::ControlPlane && observed.storage().runs_etcd();
+    let displaces_etcd = needs_etcd && has_grown && etcd_lacks_room(observed);
     let pod = set.fact.updated(pods).find(|pod| {
-        let is_late = deadline(seen, pods, pod).is_some_and(|at| at <= seen.now)
+        let is_late = deadline(observed, pods, pod).is_some_and(|at| at <= observed.now)
             && !(lacks_peers && (pod.fact.running_since.is_some() || pod.fact.has_failed_to_join()));
-        let was_ready = |member: &Seen<PodFact>| {
+        let was_ready = |member: &Object<PodFact>| {
             member.fact.ready_since.is_some()
                 && member.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
         };
@@ -53,7 +53,7 @@ pub fn of(seen: &Observed, which: Set, former: &Value) -> Option<String> {
                 || pod.fact.lacks_image()
                 || pod.fact.is_unschedulable()
                 || (displaces_etcd && is_late)
-                || seen.etcd_pods.iter().any(was_ready))
+                || observed.etcd_pods.iter().any(was_ready))
     })?;
     let otherwise =
         if displaces_etcd { "its requests leave no room for etcd" } else { "it is not Ready in time" };
@@ -62,10 +62,11 @@ pub fn of(seen: &Observed, which: Set, former: &Value) -> Option<String> {
 }
 
 /// When a pod that is not Ready has had its time. That begins when it and its peers have nodes that work.
-pub fn deadline(seen: &Observed, peers: &[Seen<PodFact>], pod: &Seen<PodFact>) -> Option<Timestamp> {
-    let progress = SignedDuration::from_secs(seen.spec.progress_deadline_seconds().into());
-    let placed =
-        |it: &Seen<PodFact>| it.fact.started.max(seen.placement.host(it).and_then(|host| host.ready_since));
+pub fn deadline(observed: &Observed, peers: &[Object<PodFact>], pod: &Object<PodFact>) -> Option<Timestamp> {
+    let progress = SignedDuration::from_secs(observed.spec.progress_deadline_seconds().into());
+    let placed = |it: &Object<PodFact>| {
+        it.fact.started.max(observed.placement.host(it).and_then(|host| host.ready_since))
+    };
     let since = peers.iter().filter_map(placed).chain(pod.created).max()?;
     since.checked_add(if pod.fact.lacks_image() { START_TIMEOUT } else { progress }).ok()
 }
@@ -98,7 +99,7 @@ fn asks_for_more(former: &Value, present: &Value) -> bool {
     })
 }
 
-fn etcd_lacks_room(seen: &Observed) -> bool {
-    seen.etcd.as_ref().and_then(|etcd| Shortage::parse(seen.refusal_in(etcd)?)).is_some()
-        || seen.etcd_pods.iter().any(|pod| pod.fact.is_unschedulable_for(NO_ROOM))
+fn etcd_lacks_room(observed: &Observed) -> bool {
+    observed.etcd.as_ref().and_then(|etcd| Shortage::parse(observed.refusal_in(etcd)?)).is_some()
+        || observed.etcd_pods.iter().any(|pod| pod.fact.is_unschedulable_for(NO_ROOM))
 }

@@ -13,61 +13,63 @@ use crate::cluster::rules::permits::{self, Blocker, Disruption};
 use crate::cluster::rules::storage::deleted;
 
 /// Why the cluster stays awake although its spec asks for hibernation.
-pub fn refusal(seen: &Observed) -> Option<&'static str> {
+pub fn refusal(observed: &Observed) -> Option<&'static str> {
     let explain = |blocker| match blocker {
-        Blocker::DataSourceMissing if seen.source.missing().is_some() && !is_stopped(seen) => Some(
+        Blocker::DataSourceMissing if observed.source.missing().is_some() && !is_stopped(observed) => Some(
             "cannot take effect while the data source is missing, because the manager cannot tell where the \
              data is",
         ),
-        Blocker::DataEndsWithPods => data_loss(seen),
-        Blocker::PvcsDeleted(_) if deleted::needed(seen).is_some() => {
+        Blocker::DataEndsWithPods => data_loss(observed),
+        Blocker::PvcsDeleted(_) if deleted::needed(observed).is_some() => {
             Some("would delete the data, because the database's PVCs have been deleted")
         }
         _ => None,
     };
-    let applies = |blocker| seen.spec.hibernates() && explain(blocker).is_some();
+    let applies = |blocker| observed.spec.hibernates() && explain(blocker).is_some();
     permits::request(Disruption::Hibernate, applies).err().and_then(explain)
 }
 
 /// Why the data would not outlast the pods.
-pub fn data_loss(seen: &Observed) -> Option<&'static str> {
-    if seen.storage().is_in_pod() && seen.storage().has_data_source() {
+pub fn data_loss(observed: &Observed) -> Option<&'static str> {
+    if observed.storage().is_in_pod() && observed.storage().has_data_source() {
         return Some("would delete the data, because the data source is sqlite, or NATS without noEmbed");
     }
-    seen.spec.loss_by_hibernation()
+    observed.spec.loss_by_hibernation()
 }
 
 /// Whether the spec asks for hibernation, and nothing blocks it.
-pub fn is_wanted(seen: &Observed) -> bool {
-    seen.spec.hibernates() && refusal(seen).is_none()
+pub fn is_wanted(observed: &Observed) -> bool {
+    observed.spec.hibernates() && refusal(observed).is_none()
 }
 
 /// Whether the StatefulSet of the control plane has been scaled to zero.
-pub fn is_stopped(seen: &Observed) -> bool {
-    seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 0)
+pub fn is_stopped(observed: &Observed) -> bool {
+    observed.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 0)
 }
 
 /// Whether a control plane that wakes up still waits for etcd. A member that does not come back must not keep it asleep.
-pub fn waits_for_etcd(seen: &Observed, membership: &Membership) -> bool {
+pub fn waits_for_etcd(observed: &Observed, membership: &Membership) -> bool {
     let members = membership.record.as_ref().map_or(1, |record| record.members.len());
     let ready = membership.pods.iter().filter(|pod| pod.ready && !pod.deleting).count();
-    is_stopped(seen) && ready < quorum(members)
+    is_stopped(observed) && ready < quorum(members)
 }
 
 /// Whether a control plane stays asleep, because this template may have a former data source. Users hibernate a cluster to
 /// move its database, and what it wrote to the former one afterwards would be lost.
-pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bool {
-    if !is_stopped(seen) || !seen.storage().has_data_source() {
+pub fn waits_for_data_source(observed: &Observed, template: Option<&Template>) -> bool {
+    if !is_stopped(observed) || !observed.storage().has_data_source() {
         return false;
     }
     let built_for = template.and_then(|template| template.annotations.get(DATA_SOURCE));
-    matches!(seen.followed, FollowedSpec::LastValid { has_other_source: true, .. })
-        || built_for.is_some_and(|former| data_source(seen).as_ref() != Some(former))
+    matches!(observed.followed, FollowedSpec::LastValid { has_other_source: true, .. })
+        || built_for.is_some_and(|former| data_source(observed).as_ref() != Some(former))
 }
 
 /// The value of the annotation [`DATA_SOURCE`]. It does not show which clusters have the same one.
-pub fn data_source(seen: &Observed) -> Option<String> {
-    let source =
-        seen.source.digest().filter(|_| seen.storage().has_data_source() && !seen.storage().is_in_pod())?;
-    Some(digest(&json!([seen.origin.namespace, seen.origin.name, source])))
+pub fn data_source(observed: &Observed) -> Option<String> {
+    let source = observed
+        .source
+        .digest()
+        .filter(|_| observed.storage().has_data_source() && !observed.storage().is_in_pod())?;
+    Some(digest(&json!([observed.origin.namespace, observed.origin.name, source])))
 }

@@ -9,7 +9,7 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 
 use super::rollback;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::unpacked::MISSING_IMAGE;
 use crate::cluster::model::wanted::Wanted;
@@ -44,25 +44,25 @@ pub enum State {
 }
 
 /// The check of this template for the control plane, if it needs one.
-pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<ImageCheck> {
+pub fn of(observed: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<ImageCheck> {
     let live =
-        seen.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
+        observed.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
     let image = api::records::image_of(&template.body)?;
-    let switches = seen.spec.is_restricted() && !restricted::is_in(live);
+    let switches = observed.spec.is_restricted() && !restricted::is_in(live);
     let is_untried = switches || live.fact.image().as_deref() != Some(image);
     // A mistyped version lacks the official image too.
-    let has_given_way = seen.origin.annotations.contains_key(MISSING_IMAGE);
-    if !is_untried || !(has_given_way || is_own_build(seen, image)) {
+    let has_given_way = observed.origin.annotations.contains_key(MISSING_IMAGE);
+    if !is_untried || !(has_given_way || is_own_build(observed, image)) {
         return None;
     }
-    let serving = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
+    let serving = observed.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let node = serving.filter_map(|pod| pod.fact.node.as_deref()).min();
-    let facts = &seen.placement.image_check;
+    let facts = &observed.placement.image_check;
     let variants = image_check::pods(wanted, &template.body, &live.fact, node);
     let pod = variants.get(facts.variant).or(variants.first())?.clone();
     // A check that has begun outlasts the serving pod, whose successor must still get the former template.
     let state = match (facts.pods.iter().find(|it| it.name == pod.name_any()), &facts.refusal) {
-        (Some(found), _) => state_of(seen, found),
+        (Some(found), _) => state_of(observed, found),
         // Any other change can be rolled back.
         (None, Some(why)) if switches => State::Failed(format!(
             "no pod restarts, because the pod that tries the image {image} is refused: {why}; allow that pod until the \
@@ -75,32 +75,32 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<I
 }
 
 /// Whether the image is the recommended one, or must be like it.
-fn is_own_build(seen: &Observed, image: &str) -> bool {
-    let known = [seen.origin.unpacked_image(), seen.operator.unpacked_k0s_image.as_deref()];
-    seen.spec.is_restricted() || known.contains(&Some(Image::of(image).name))
+fn is_own_build(observed: &Observed, image: &str) -> bool {
+    let known = [observed.origin.unpacked_image(), observed.operator.unpacked_k0s_image.as_deref()];
+    observed.spec.is_restricted() || known.contains(&Some(Image::of(image).name))
 }
 
-fn state_of(seen: &Observed, pod: &Seen<PodFact>) -> State {
-    let Seen { name, fact, .. } = pod;
+fn state_of(observed: &Observed, pod: &Object<PodFact>) -> State {
+    let Object { name, fact, .. } = pod;
     let retry = format!("; remove the cause, and delete pod {name} to try again");
-    let patience = SignedDuration::from_secs(seen.spec.progress_deadline_seconds().into());
-    let deadline = pod.created.unwrap_or(seen.now) + patience;
+    let patience = SignedDuration::from_secs(observed.spec.progress_deadline_seconds().into());
+    let deadline = pod.created.unwrap_or(observed.now) + patience;
     if let Some(why) = fact.rejection() {
         let message = format!(
             "no pod restarts, because the node has no room for the pod that tries the image {}: {why}; make room there, \
              and the trial is repeated within a minute",
             fact.image
         );
-        let again = pod.created.unwrap_or(seen.now) + TRY_AGAIN;
-        return if seen.spec.is_restricted() { State::TurnedAway(message, again) } else { State::Over };
+        let again = pod.created.unwrap_or(observed.now) + TRY_AGAIN;
+        return if observed.spec.is_restricted() { State::TurnedAway(message, again) } else { State::Over };
     }
     let cause = match fact.cause().filter(|_| fact.lacks_image() || fact.has_exited()) {
-        Some(_) if gives_way(seen, fact) => return State::Running(seen.now + TRY_AGAIN),
-        Some(cause) => format!("{cause}{}", remedy_of_own_build(seen, pod).unwrap_or(retry)),
+        Some(_) if gives_way(observed, fact) => return State::Running(observed.now + TRY_AGAIN),
+        Some(cause) => format!("{cause}{}", remedy_of_own_build(observed, pod).unwrap_or(retry)),
         None if fact.last_attempt.is_some() => return State::Over,
-        None if seen.now < deadline => return State::Running(deadline),
+        None if observed.now < deadline => return State::Running(deadline),
         // Only clusters that have asked for the launcher wait for a check that has no result.
-        None if !seen.spec.is_restricted() => return State::Over,
+        None if !observed.spec.is_restricted() => return State::Over,
         None => format!("{}{retry}", fact.cause().unwrap_or("it has not finished in time")),
     };
     State::Failed(format!(
@@ -124,33 +124,33 @@ impl ImageCheck {
 
 /// Whether this pod cannot pull the image that the manager has chosen, and the official one can take its place. That has no
 /// launcher, and no running pod restarts for it. An image that has served is not given up for an outage of its registry.
-pub fn gives_way(seen: &Observed, pod: &PodFact) -> bool {
-    let proven = || rollback::proven_image(seen, seen.control_plane.as_ref()?);
+pub fn gives_way(observed: &Observed, pod: &PodFact) -> bool {
+    let proven = || rollback::proven_image(observed, observed.control_plane.as_ref()?);
     pod.lacks_own_image()
         && proven().as_ref() != Some(&pod.image)
-        && seen.origin.unpacked_image() == Some(Image::of(&pod.image).name)
-        && seen.spec.own_image().is_none()
-        && !seen.spec.is_restricted()
-        && !is_running(seen, &pod.image)
+        && observed.origin.unpacked_image() == Some(Image::of(&pod.image).name)
+        && observed.spec.own_image().is_none()
+        && !observed.spec.is_restricted()
+        && !is_running(observed, &pod.image)
 }
 
 /// Whether a pod of the control plane runs this image.
-pub fn is_running(seen: &Observed, image: &str) -> bool {
-    seen.pods.iter().any(|it| it.fact.image == image && it.fact.running_since.is_some())
+pub fn is_running(observed: &Observed, image: &str) -> bool {
+    observed.pods.iter().any(|it| it.fact.image == image && it.fact.running_since.is_some())
 }
 
 /// Whether the wanted image gives way to the official one (H-172).
-pub fn is_missing(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    let mut pods = seen.pods.iter().chain(&seen.placement.image_check.pods);
-    pods.any(|pod| pod.fact.image == wanted.image && gives_way(seen, &pod.fact))
+pub fn is_missing(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    let mut pods = observed.pods.iter().chain(&observed.placement.image_check.pods);
+    pods.any(|pod| pod.fact.image == wanted.image && gives_way(observed, &pod.fact))
 }
 
 /// What to append to the problem of a control plane pod, if its image is the cause.
-pub fn remedy(seen: &Observed) -> String {
-    seen.pods.iter().find_map(|pod| remedy_of_own_build(seen, pod)).unwrap_or_default()
+pub fn remedy(observed: &Observed) -> String {
+    observed.pods.iter().find_map(|pod| remedy_of_own_build(observed, pod)).unwrap_or_default()
 }
 
-fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
+fn remedy_of_own_build(observed: &Observed, pod: &Object<PodFact>) -> Option<String> {
     const NOT_FOUND: &str = "(exit code 127)";
     let (image, launcher) = (&pod.fact.image, restricted::LAUNCHER);
     if pod.fact.cause().is_some_and(|cause| cause.contains(NOT_FOUND) && cause.contains(launcher)) {
@@ -160,9 +160,9 @@ fn remedy_of_own_build(seen: &Observed, pod: &Seen<PodFact>) -> Option<String> {
              under a new repository name, and set spec.image to that"
         ));
     }
-    if gives_way(seen, &pod.fact) {
+    if gives_way(observed, &pod.fact) {
         return Some(format!("; {}", api::reasons::cluster::OFFICIAL_IMAGE_FOLLOWS));
     }
-    (pod.fact.lacks_own_image() && is_own_build(seen, image))
+    (pod.fact.lacks_own_image() && is_own_build(observed, image))
         .then(|| format!("; build the recommended image for this version of k0s, and publish it as {image}"))
 }

@@ -14,8 +14,10 @@ pub fn recorded(mut template: Value) -> Value {
 }
 
 /// Gives pods without that record the image of the pod template from which they were created.
-pub fn fill_in(seen: &mut Observed) {
-    for (set, pods) in [(&seen.control_plane, &mut seen.pods), (&seen.etcd, &mut seen.etcd_pods)] {
+pub fn fill_in(observed: &mut Observed) {
+    for (set, pods) in
+        [(&observed.control_plane, &mut observed.pods), (&observed.etcd, &mut observed.etcd_pods)]
+    {
         let Some(set) = set.as_ref().filter(|set| set.fact.current) else { continue };
         for pod in pods.iter_mut().filter(|pod| pod.fact.revision == set.fact.update_revision) {
             if pod.annotation(IMAGE).is_none()

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::failure::{self, START_TIMEOUT};
 use super::switch;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret};
+use crate::cluster::model::facts::{Object, PodFact, SetFact, config_secret};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
@@ -54,7 +54,7 @@ struct Failed {
 
 impl Failed {
     /// Any later template may still have the mistake, so one without a way back is tried only on request.
-    fn bars(&self, next: &Template, set: &Seen<SetFact>) -> bool {
+    fn bars(&self, next: &Template, set: &Object<SetFact>) -> bool {
         let is_final =
             FINAL.iter().any(|key| next.annotations.get(*key).map(String::as_str) != set.annotation(key));
         self.digest == digest(next) || (is_final && set.fact.replicas > 0 && self.restart == *restart(next))
@@ -64,43 +64,45 @@ impl Failed {
 /// A StatefulSet whose template may change.
 #[derive(Clone, Copy)]
 struct Change<'a> {
-    seen: &'a Observed,
-    set: &'a Seen<SetFact>,
-    pods: &'a [Seen<PodFact>],
+    observed: &'a Observed,
+    set: &'a Object<SetFact>,
+    pods: &'a [Object<PodFact>],
 }
 
 /// The template to use in place of the chosen one, with its records. `held_back`: the spec had no say in that choice.
-pub fn guard(seen: &Observed, which: Set, mut chosen: Template, held_back: bool) -> Template {
+pub fn guard(observed: &Observed, which: Set, mut chosen: Template, held_back: bool) -> Template {
     if go_template::stays(&chosen) {
         return chosen;
     }
-    let Some(change) = Change::of(seen, which) else {
+    let Some(change) = Change::of(observed, which) else {
         // The template of a StatefulSet that is created again is on trial too.
-        let own = image_of(&chosen.body).filter(|_| seen.status.version.is_some()).map(str::to_owned);
+        let own = image_of(&chosen.body).filter(|_| observed.status.version.is_some()).map(str::to_owned);
         chosen.annotations.extend(own.map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
         return chosen;
     };
     let has_failed =
         read::<Failed>(change.set, FAILED).is_some_and(|it| held_back || it.bars(&chosen, change.set));
     // A restore has checked its Snapshot against the spec.
-    if has_failed && !(seen.data_phase() == DataPhase::Starting && change.set.fact.replicas == 0) {
+    if has_failed && !(observed.data_phase() == DataPhase::Starting && change.set.fact.replicas == 0) {
         return Template::of(change.set);
     }
     let mut next = without_records(chosen);
     let Some(good) = change.last_good(next.is_new).filter(|good| change.can_return(&next, good)) else {
         let former =
-            if change.has_worked() { change.set.fact.image() } else { proven_image(seen, change.set) };
+            if change.has_worked() { change.set.fact.image() } else { proven_image(observed, change.set) };
         let is_on_trial = next.is_new || (change.has_record() && !change.has_worked());
         next.annotations
             .extend(former.filter(|_| is_on_trial).map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
         return next;
     };
-    let is_down =
-        mode::is_down(seen) || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
-    let gets_other_image = change.pods.iter().any(|pod| image_check::gives_way(seen, &pod.fact));
-    let may_return =
-        is_down && !next.is_new && !gets_other_image && !switch::bars_return(seen, &next.body, &good.body);
-    if let Some(cause) = failure::of(seen, which, &good.body).filter(|_| may_return) {
+    let is_down = mode::is_down(observed)
+        || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
+    let gets_other_image = change.pods.iter().any(|pod| image_check::gives_way(observed, &pod.fact));
+    let may_return = is_down
+        && !next.is_new
+        && !gets_other_image
+        && !switch::bars_return(observed, &next.body, &good.body);
+    if let Some(cause) = failure::of(observed, which, &good.body).filter(|_| may_return) {
         let LastGood { body, mut annotations } = good;
         let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
         annotations.insert(FAILED.to_owned(), json!(failed).to_string());
@@ -117,29 +119,33 @@ pub fn is_rolled_back(template: &Template) -> bool {
 }
 
 /// The image that stays if the spec names none. One that has never run does not count, so that removing it heals.
-pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
+pub fn proven_image(observed: &Observed, set: &Object<SetFact>) -> Option<String> {
     let good = read::<LastGood>(set, LAST_GOOD);
     let former = good.as_ref().and_then(|good| image_of(&good.body)).or(set.annotation(LAST_GOOD_IMAGE));
     let image = former.map(str::to_owned).or_else(|| set.fact.image())?;
-    let is_missing =
-        seen.pods.iter().chain(&seen.etcd_pods).any(|pod| pod.fact.image == image && pod.fact.lacks_image());
-    (!is_missing || seen.status.version.is_some()).then_some(image)
+    let is_missing = observed
+        .pods
+        .iter()
+        .chain(&observed.etcd_pods)
+        .any(|pod| pod.fact.image == image && pod.fact.lacks_image());
+    (!is_missing || observed.status.version.is_some()).then_some(image)
 }
 
 /// Whether the next template replaces an image that has never run and cannot be pulled.
-pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> bool {
-    let (live, proven) = (set.fact.image(), proven_image(seen, set));
-    let is_missing = live.as_ref() == seen.origin.annotations.get(MISSING_IMAGE)
+pub fn gives_up_image(observed: &Observed, set: &Object<SetFact>, next: &Value) -> bool {
+    let (live, proven) = (set.fact.image(), proven_image(observed, set));
+    let is_missing = live.as_ref() == observed.origin.annotations.get(MISSING_IMAGE)
         && proven != live
-        && !live.as_ref().is_some_and(|it| image_check::is_running(seen, it));
-    (is_missing || (seen.status.version.is_none() && proven.is_none())) && live.as_deref() != image_of(next)
+        && !live.as_ref().is_some_and(|it| image_check::is_running(observed, it));
+    (is_missing || (observed.status.version.is_none() && proven.is_none()))
+        && live.as_deref() != image_of(next)
 }
 
 /// Whether the spec still asks for a template that was rolled back.
-pub fn hides_a_mistake(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    let inputs = [inputs::etcd(wanted), inputs::control_plane(wanted, seen.source.digest())];
+pub fn hides_a_mistake(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    let inputs = [inputs::etcd(wanted), inputs::control_plane(wanted, observed.source.digest())];
     Set::BOTH.into_iter().zip(inputs).any(|(which, inputs)| {
-        let Some(set) = which.of(seen) else { return false };
+        let Some(set) = which.of(observed) else { return false };
         let mut asked = Template::of(set);
         asked.annotations.insert(INPUTS.to_owned(), inputs);
         read::<Failed>(set, FAILED).is_some_and(|failed| failed.digest == digest(&asked))
@@ -147,22 +153,23 @@ pub fn hides_a_mistake(seen: &Observed, wanted: &Wanted<'_>) -> bool {
 }
 
 /// Whether a quota admits the present pods once one of them has the template of this StatefulSet.
-pub fn frees_enough(set: &Seen<SetFact>, shortage: Shortage<'_>) -> bool {
+pub fn frees_enough(set: &Object<SetFact>, shortage: Shortage<'_>) -> bool {
     let next = set.fact.template();
     shortage.admits_change(read::<LastGood>(set, LAST_GOOD).as_ref().map_or(&next, |good| &good.body), &next)
 }
 
 /// What to append to the problem of a pod that cannot start.
-pub fn remedy(seen: &Observed) -> &'static str {
-    let has_way_back = seen.sets().any(|set| set.annotation(LAST_GOOD).or(set.annotation(FAILED)).is_some());
-    let is_barred = |set: &Seen<SetFact>| {
+pub fn remedy(observed: &Observed) -> &'static str {
+    let has_way_back =
+        observed.sets().any(|set| set.annotation(LAST_GOOD).or(set.annotation(FAILED)).is_some());
+    let is_barred = |set: &Object<SetFact>| {
         read::<LastGood>(set, LAST_GOOD)
-            .is_some_and(|good| switch::bars_return(seen, &set.fact.template(), &good.body))
+            .is_some_and(|good| switch::bars_return(observed, &set.fact.template(), &good.body))
     };
-    if seen.ready() == 0 && seen.sets().any(is_barred) {
+    if observed.ready() == 0 && observed.sets().any(is_barred) {
         "; correct the spec, or let the namespace allow the Pod Security level baseline so that the \
          previous pods can start again"
-    } else if has_way_back || seen.ready() > 0 || seen.status.version.is_none() {
+    } else if has_way_back || observed.ready() > 0 || observed.status.version.is_none() {
         ""
     } else {
         "; no rollback is possible, so if a change caused this, correct the spec"
@@ -170,34 +177,34 @@ pub fn remedy(seen: &Observed) -> &'static str {
 }
 
 /// Why a new template does not start, or did not.
-pub fn problem(seen: &Observed) -> Option<String> {
-    Set::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(seen)?, FAILED) {
+pub fn problem(observed: &Observed) -> Option<String> {
+    Set::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(observed)?, FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
             "{cause}; rolled back to the last working pod template, so correct the spec. To retry it \
              unchanged, or if your correction changes the address, the CAs or the data source, run: kubectl \
              annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={}$(date +%s)",
-            seen.origin.namespace,
-            seen.origin.name,
+            observed.origin.namespace,
+            observed.origin.name,
             if which == Set::Etcd { "etcd/" } else { "" }
         )),
-        None => failure::of(seen, which, &read::<LastGood>(which.of(seen)?, LAST_GOOD)?.body),
+        None => failure::of(observed, which, &read::<LastGood>(which.of(observed)?, LAST_GOOD)?.body),
     })
 }
 
 /// When the next pod of a new template has had its time to find a node, or to start.
-pub fn timer(seen: &Observed) -> Option<Timestamp> {
-    let changes = Set::BOTH.into_iter().filter_map(|which| Change::of(seen, which));
+pub fn timer(observed: &Observed) -> Option<Timestamp> {
+    let changes = Set::BOTH.into_iter().filter_map(|which| Change::of(observed, which));
     let timers = changes.flat_map(|change @ Change { set, pods, .. }| {
         let waiting = set.fact.updated(pods).filter(|pod| pod.fact.ready_since.is_none());
         waiting.flat_map(move |pod| {
             let for_node = pod.created.filter(|_| pod.fact.is_unschedulable()).map(|at| at + START_TIMEOUT);
-            [for_node, failure::deadline(seen, pods, pod).filter(|_| change.has_record())]
+            [for_node, failure::deadline(observed, pods, pod).filter(|_| change.has_record())]
         })
     });
-    timers.flatten().filter(|at| *at > seen.now).min()
+    timers.flatten().filter(|at| *at > observed.now).min()
 }
 
-fn read<T: DeserializeOwned>(set: &Seen<SetFact>, key: &str) -> Option<T> {
+fn read<T: DeserializeOwned>(set: &Object<SetFact>, key: &str) -> Option<T> {
     serde_json::from_str(set.annotation(key)?).ok()
 }
 
@@ -215,8 +222,8 @@ fn without_records(mut template: Template) -> Template {
 }
 
 impl<'a> Change<'a> {
-    fn of(seen: &'a Observed, which: Set) -> Option<Self> {
-        Some(Self { seen, set: which.of(seen)?, pods: which.pods(seen) })
+    fn of(observed: &'a Observed, which: Set) -> Option<Self> {
+        Some(Self { observed, set: which.of(observed)?, pods: which.pods(observed) })
     }
 
     /// A template that has served may have written what the former one cannot read, such as encrypted Secrets.
@@ -240,7 +247,7 @@ impl<'a> Change<'a> {
                 .fact
                 .updated(self.pods)
                 .any(|pod| pod.fact.ready_since.or(pod.fact.unready_since).is_some())
-            || (self.seen.status.version.is_some() && !self.has_record())
+            || (self.observed.status.version.is_some() && !self.has_record())
     }
 
     /// Another minor version may write before it is Ready, and may have written a restored Snapshot.
@@ -250,12 +257,13 @@ impl<'a> Change<'a> {
         let newest = self.pods.iter().filter(|pod| pod.fact.revision == self.set.fact.update_revision);
         let mut started = newest.filter(|pod| pod.fact.running_since.is_some() || pod.fact.has_crashed());
         // A database on an emptyDir has gone with the former pod, so the former template would bring nothing back.
-        self.seen.storage().location() != Location::Pod
+        self.observed.storage().location() != Location::Pod
             && !go_template::is_in(self.set)
-            && (self.seen.data_phase() != DataPhase::Starting || wanted == version)
+            && (self.observed.data_phase() != DataPhase::Starting || wanted == version)
             && FINAL.iter().all(|key| from.annotations.get(*key) == to.annotations.get(*key))
-            && config_secret(&to.body["spec"])
-                .is_none_or(|name| self.seen.secret(&name).is_some() && rotation::allows(self.seen, &to.body))
+            && config_secret(&to.body["spec"]).is_none_or(|name| {
+                self.observed.secret(&name).is_some() && rotation::allows(self.observed, &to.body)
+            })
             && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
     }
 }

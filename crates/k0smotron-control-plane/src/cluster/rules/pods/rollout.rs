@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::objects::template::MOVED;
 use crate::cluster::rules::from_go::go_template;
 
@@ -39,9 +39,9 @@ pub struct Expiry {
 /// What decides about restarts of the pods of one StatefulSet.
 pub struct Rollout<'a> {
     /// The StatefulSet.
-    pub set: &'a Seen<SetFact>,
+    pub set: &'a Object<SetFact>,
     /// Its pods.
-    pub pods: &'a [&'a Seen<PodFact>],
+    pub pods: &'a [&'a Object<PodFact>],
     /// The desired number of pods.
     pub replicas: i32,
     /// Pods must be restarted before their certificates expire.
@@ -90,7 +90,7 @@ pub enum Restart {
 
 impl Rollout<'_> {
     /// Whether a pod runs the current revision. Revisions of a kept StatefulSet are left to Kubernetes.
-    pub fn is_current(&self, pod: &Seen<PodFact>) -> bool {
+    pub fn is_current(&self, pod: &Object<PodFact>) -> bool {
         pod.fact.revision == self.set.fact.update_revision || go_template::is_in(self.set)
     }
 
@@ -120,7 +120,7 @@ impl Rollout<'_> {
         }
         let mut outdated: Vec<_> = self.pods.iter().filter(|pod| !self.is_current(pod)).collect();
         outdated.sort_by_key(|pod| self.order(pod));
-        let restart = |pod: &Seen<PodFact>, why, repair| Restart::Pod {
+        let restart = |pod: &Object<PodFact>, why, repair| Restart::Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
             why,
@@ -130,7 +130,7 @@ impl Rollout<'_> {
             return restart(broken, "it is not Ready and runs an outdated revision", true);
         }
         // A full volume may be why it does not work. An outdated one would get a revision that may not start.
-        let full = |pod: &&&Seen<PodFact>| {
+        let full = |pod: &&&Object<PodFact>| {
             pod.fact.ready_since.is_none() && self.is_current(pod) && self.must_remount(pod)
         };
         if let Some(pod) = self.pods.iter().find(full) {
@@ -165,9 +165,9 @@ impl Rollout<'_> {
     }
 
     /// Rules 7 to 10: the pod, why it restarts, and whether that cannot wait for the window.
-    fn candidate(&self) -> Option<(&Seen<PodFact>, &'static str, bool)> {
+    fn candidate(&self) -> Option<(&Object<PodFact>, &'static str, bool)> {
         let pods = || self.pods.iter().copied();
-        let last = |is_due: &dyn Fn(&Seen<PodFact>) -> bool| {
+        let last = |is_due: &dyn Fn(&Object<PodFact>) -> bool| {
             pods().filter(|pod| is_due(pod)).max_by_key(|pod| self.order(pod))
         };
         let oldest = pods().filter(|pod| self.due(pod, RESTART_DUE)).min_by_key(|pod| pod.fact.running_since);
@@ -196,13 +196,13 @@ impl Rollout<'_> {
     }
 
     /// The pod with the highest value restarts first.
-    fn order(&self, pod: &Seen<PodFact>) -> (bool, Option<i32>) {
+    fn order(&self, pod: &Object<PodFact>) -> (bool, Option<i32>) {
         (Some(&*pod.name) != self.last, pod.ordinal())
     }
 
     /// Whether there are pods, all have been Ready for a while, and none is going to restart now.
     pub fn is_at_rest(&self) -> bool {
-        let settled = |pod: &&Seen<PodFact>| {
+        let settled = |pod: &&Object<PodFact>| {
             pod.fact.ready_since.is_some_and(|since| self.now.duration_since(since) >= READY_FOR)
         };
         !self.pods.is_empty()
@@ -211,18 +211,18 @@ impl Rollout<'_> {
     }
 
     /// Whether a pod was created before that time, which has passed.
-    fn is_older(&self, pod: &Seen<PodFact>, time: Option<Timestamp>) -> bool {
+    fn is_older(&self, pod: &Object<PodFact>, time: Option<Timestamp>) -> bool {
         time.zip(pod.created).is_some_and(|(time, created)| created < time && time <= self.now)
     }
 
-    fn must_remount(&self, pod: &Seen<PodFact>) -> bool {
+    fn must_remount(&self, pod: &Object<PodFact>) -> bool {
         self.is_older(pod, self.remount.get(&pod.name).copied())
     }
 
     /// Whether a pod is not Ready and will not become so. One that was Ready before may recover, for example when its
     /// node has restarted. If it were replaced meanwhile and the current revision did not start, etcd could lose its
     /// quorum. If none is Ready for long, the current revision may be the repair, unless its image cannot be pulled.
-    fn is_broken(&self, pod: &Seen<PodFact>) -> bool {
+    fn is_broken(&self, pod: &Object<PodFact>) -> bool {
         // The successor of a pod that is being restored would start on a part of the files.
         if pod.fact.ready_since.is_some() || pod.fact.restoring {
             return false;
@@ -246,7 +246,7 @@ impl Rollout<'_> {
     pub fn stalled(&self) -> Option<String> {
         let mut unready =
             self.pods.iter().filter(|pod| self.is_current(pod) && pod.fact.ready_since.is_none());
-        let late = |pod: &&&Seen<PodFact>| self.deadline_of(pod).is_some_and(|until| until <= self.now);
+        let late = |pod: &&&Object<PodFact>| self.deadline_of(pod).is_some_and(|until| until <= self.now);
         if let Some(pod) = unready.clone().find(|pod| pod.fact.lacks_image()) {
             return Some(format!("{} cannot start: {}", pod.name, pod.fact.problem.as_deref()?));
         }
@@ -255,18 +255,18 @@ impl Rollout<'_> {
         Some(format!("{} is not Ready {} s after its start: {why}", pod.name, self.deadline.as_secs()))
     }
 
-    fn deadline_of(&self, pod: &Seen<PodFact>) -> Option<Timestamp> {
+    fn deadline_of(&self, pod: &Object<PodFact>) -> Option<Timestamp> {
         pod.fact.unready_since.or(pod.created)?.checked_add(self.deadline).ok()
     }
 
     /// Whether a pod has run for that time, if its certificates matter.
-    pub fn due(&self, pod: &Seen<PodFact>, after: SignedDuration) -> bool {
+    pub fn due(&self, pod: &Object<PodFact>, after: SignedDuration) -> bool {
         self.expires && self.expiry.due_at(pod, after).is_some_and(|at| at <= self.now)
     }
 
     /// The announcement of the next restart because of certificates, fourteen days before.
     pub fn announcement(&self) -> Option<String> {
-        let soon = |pod: &&&Seen<PodFact>| self.due(pod, RESTART_DUE - ANNOUNCED_BEFORE);
+        let soon = |pod: &&&Object<PodFact>| self.due(pod, RESTART_DUE - ANNOUNCED_BEFORE);
         let pod = self.pods.iter().filter(soon).min_by_key(|pod| pod.fact.running_since)?;
         let at = self.expiry.due_at(pod, RESTART_DUE)?;
         Some(format!("{} restarts on {}, before its certificates expire", pod.name, at.strftime("%F")))
@@ -294,13 +294,13 @@ impl Rollout<'_> {
 }
 
 /// Whether the container of a pod has failed several times.
-fn crashes(pod: &Seen<PodFact>) -> bool {
+fn crashes(pod: &Object<PodFact>) -> bool {
     pod.fact.problem.as_deref().is_some_and(|problem| problem.starts_with("CrashLoopBackOff"))
 }
 
 impl Expiry {
     /// When a pod reaches the stage for which one without exceptions has to run for this time.
-    fn due_at(self, pod: &Seen<PodFact>, after: SignedDuration) -> Option<Timestamp> {
+    fn due_at(self, pod: &Object<PodFact>, after: SignedDuration) -> Option<Timestamp> {
         let started = pod.fact.running_since?;
         let copied =
             self.copied.filter(|(renewed, _)| pod.fact.config.is_none() && pod.created < Some(*renewed));

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::failure::{NO_ROOM, START_TIMEOUT};
 use super::rollback::{self, LAST_GOOD};
 use super::rollout::RESTART_AT_LATEST;
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, Template};
@@ -18,43 +18,44 @@ use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, Template};
 const CHECK: &str = "k0smotron.io/template-checked-by-surge";
 
 /// Whether the only replica waits for a second pod before it restarts.
-pub fn is_possible(seen: &Observed) -> bool {
-    let is_wanted = seen.spec.surges() || (checks(seen) && seen.spec.effective_replicas() == 1);
-    is_wanted && !seen.storage().is_in_pod() && !is_overdue(seen)
+pub fn is_possible(observed: &Observed) -> bool {
+    let is_wanted = observed.spec.surges() || (checks(observed) && observed.spec.effective_replicas() == 1);
+    is_wanted && !observed.storage().is_in_pod() && !is_overdue(observed)
 }
 
 /// Whether the StatefulSet has [`CHECK`].
-pub fn checks(seen: &Observed) -> bool {
-    seen.control_plane.as_ref().is_some_and(|set| set.annotation(CHECK).is_some())
+pub fn checks(observed: &Observed) -> bool {
+    observed.control_plane.as_ref().is_some_and(|set| set.annotation(CHECK).is_some())
 }
 
 /// Whether it loses that with this template.
-pub fn check_ends(seen: &Observed, template: Option<&Template>) -> bool {
-    checks(seen) && template.is_some_and(|it| !it.annotations.contains_key(CHECK))
+pub fn check_ends(observed: &Observed, template: Option<&Template>) -> bool {
+    checks(observed) && template.is_some_and(|it| !it.annotations.contains_key(CHECK))
 }
 
 /// Sets [`CHECK`] with a new template, and removes it when the first pod has that, or there is no room for a second.
-pub fn with_check(seen: &Observed, mut template: Template) -> Template {
+pub fn with_check(observed: &Observed, mut template: Template) -> Template {
     template.annotations.remove(CHECK);
-    let Some(live @ Seen { fact: set, .. }) = &seen.control_plane else { return template };
+    let Some(live @ Object { fact: set, .. }) = &observed.control_plane else { return template };
     let is_open = if template.is_new {
-        (template.annotations.contains_key(LAST_GOOD) || is_corrected(seen, &template)) && seen.ready() > 0
+        (template.annotations.contains_key(LAST_GOOD) || is_corrected(observed, &template))
+            && observed.ready() > 0
     } else {
         let is_done =
-            set.updated(&seen.pods).any(|pod| pod.ordinal() == Some(0) && pod.fact.ready_since.is_some());
-        let lacks_node = set.updated(&seen.pods).any(|pod| lacks_node(seen, pod));
-        let shortage = seen.refusal_in(live).and_then(Shortage::parse);
+            set.updated(&observed.pods).any(|pod| pod.ordinal() == Some(0) && pod.fact.ready_since.is_some());
+        let lacks_node = set.updated(&observed.pods).any(|pod| lacks_node(observed, pod));
+        let shortage = observed.refusal_in(live).and_then(Shortage::parse);
         let needs_its_room =
-            seen.pod_refusal().is_some() && shortage.is_none_or(|it| rollback::frees_enough(live, it));
-        checks(seen) && !is_done && !lacks_node && !needs_its_room && set.replicas > 0
+            observed.pod_refusal().is_some() && shortage.is_none_or(|it| rollback::frees_enough(live, it));
+        checks(observed) && !is_done && !lacks_node && !needs_its_room && set.replicas > 0
     };
     let is_exclusive =
         |volume: &Value| volume["hostPath"].is_object() || volume["persistentVolumeClaim"].is_object();
     if is_open
         && !rollback::is_rolled_back(&template)
-        && seen.spec.effective_replicas() == 1
-        && seen.spec.rollout.as_ref().is_none_or(|rollout| rollout.surge.is_none())
-        && seen.storage().allows_second_pod()
+        && observed.spec.effective_replicas() == 1
+        && observed.spec.rollout.as_ref().is_none_or(|rollout| rollout.surge.is_none())
+        && observed.storage().allows_second_pod()
         && set.claim_templates().is_empty()
         && !template.body["spec"]["volumes"].as_array().into_iter().flatten().any(is_exclusive)
     {
@@ -64,34 +65,34 @@ pub fn with_check(seen: &Observed, mut template: Template) -> Template {
 }
 
 /// Whether the scheduler has found no node for a pod in time, for a reason that can end with another pod.
-pub fn lacks_node(seen: &Observed, pod: &Seen<PodFact>) -> bool {
+pub fn lacks_node(observed: &Observed, pod: &Object<PodFact>) -> bool {
     let reasons = [NO_ROOM, "Too many pods", "anti-affinity", "topology spread", "free ports"];
     reasons.iter().any(|reason| pod.fact.is_unschedulable_for(reason))
-        && pod.created.is_some_and(|at| seen.now >= at + START_TIMEOUT)
+        && pod.created.is_some_and(|at| observed.now >= at + START_TIMEOUT)
 }
 
 /// Whether this template follows one that is still being checked, for the same address and database.
-fn is_corrected(seen: &Observed, template: &Template) -> bool {
-    let live = |key: &str| seen.control_plane.as_ref()?.annotations.get(key);
-    checks(seen) && [ENDPOINT, DATA_SOURCE].iter().all(|key| live(key) == template.annotations.get(*key))
+fn is_corrected(observed: &Observed, template: &Template) -> bool {
+    let live = |key: &str| observed.control_plane.as_ref()?.annotations.get(key);
+    checks(observed) && [ENDPOINT, DATA_SOURCE].iter().all(|key| live(key) == template.annotations.get(*key))
 }
 
 /// Whether the certificates of the first pod expire within days, and no second one serves. There may be no room for it.
-fn is_overdue(seen: &Observed) -> bool {
-    let pod = |ordinal| seen.pods.iter().find(|pod| pod.ordinal() == Some(ordinal)).map(|pod| &pod.fact);
+fn is_overdue(observed: &Observed) -> bool {
+    let pod = |ordinal| observed.pods.iter().find(|pod| pod.ordinal() == Some(ordinal)).map(|pod| &pod.fact);
     let since = pod(0).and_then(|first| first.running_since);
-    since.is_some_and(|since| seen.now.duration_since(since) >= RESTART_AT_LATEST)
+    since.is_some_and(|since| observed.now.duration_since(since) >= RESTART_AT_LATEST)
         && pod(1).is_none_or(|second| second.ready_since.is_none())
 }
 
 /// Whether the second pod serves with the new revision. The first one then follows, even if the window has closed.
-pub fn has_begun(seen: &Observed) -> bool {
-    let (Some(set), [first, second]) = (grown(seen), &seen.pods[..]) else { return false };
+pub fn has_begun(observed: &Observed) -> bool {
+    let (Some(set), [first, second]) = (grown(observed), &observed.pods[..]) else { return false };
     [first, second].map(|pod| pod.fact.revision == set.fact.update_revision) == [false, true]
         && second.fact.ready_since.is_some()
 }
 
 /// The StatefulSet, while it has the second replica.
-pub fn grown(seen: &Observed) -> Option<&Seen<SetFact>> {
-    seen.control_plane.as_ref().filter(|set| is_possible(seen) && set.fact.replicas == 2)
+pub fn grown(observed: &Observed) -> Option<&Object<SetFact>> {
+    observed.control_plane.as_ref().filter(|set| is_possible(observed) && set.fact.replicas == 2)
 }

@@ -3,20 +3,22 @@
 
 use super::failure::NO_ROOM;
 use super::surge;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 
 /// The ones to delete: those that do not work, and the last if a pod before it needs its room.
-pub fn stuck(seen: &Observed) -> Vec<&Seen<PodFact>> {
-    let Some(set) = &seen.control_plane else { return Vec::new() };
+pub fn stuck(observed: &Observed) -> Vec<&Object<PodFact>> {
+    let Some(set) = &observed.control_plane else { return Vec::new() };
     let (needed, mut surplus): (Vec<_>, Vec<_>) =
-        seen.pods.iter().partition(|pod| pod.ordinal() < Some(set.fact.replicas));
-    let lacks_room =
-        seen.refusal_in(set).and_then(Shortage::parse).is_some_and(Shortage::admits_present_pods)
-            || needed.iter().any(|pod| surge::lacks_node(seen, pod) && fits_any_node_with_room(&pod.fact));
+        observed.pods.iter().partition(|pod| pod.ordinal() < Some(set.fact.replicas));
+    let lacks_room = observed
+        .refusal_in(set)
+        .and_then(Shortage::parse)
+        .is_some_and(Shortage::admits_present_pods)
+        || needed.iter().any(|pod| surge::lacks_node(observed, pod) && fits_any_node_with_room(&pod.fact));
     let last = surplus.iter().max_by_key(|pod| pod.ordinal()).filter(|_| lacks_room).map(|pod| &pod.uid);
-    let is_needed = |pod: &Seen<PodFact>| pod.fact.ready_since.is_some() && Some(&pod.uid) != last;
+    let is_needed = |pod: &Object<PodFact>| pod.fact.ready_since.is_some() && Some(&pod.uid) != last;
     surplus.retain(|pod| !pod.deleting && !is_needed(pod));
     surplus
 }

@@ -8,7 +8,7 @@ use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec};
 use serde_json::Value;
 
-use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
@@ -18,12 +18,12 @@ use crate::cluster::rules::storage::database_in_pod;
 const FIELD: &str = "spec.podSecurity";
 
 /// The errors that depend on the manager's settings, or on what runs.
-pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+pub fn errors(observed: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    if seen.spec.is_restricted() {
-        errors = seen.spec.restricted_version_errors(&wanted.version);
+    if observed.spec.is_restricted() {
+        errors = observed.spec.restricted_version_errors(&wanted.version);
         let repository = Image::of(&wanted.image).name;
-        let official = [K0S_IMAGE, "docker.io/k0sproject/k0s", &seen.operator.image(K0S_IMAGE)];
+        let official = [K0S_IMAGE, "docker.io/k0sproject/k0s", &observed.operator.image(K0S_IMAGE)];
         if errors.is_empty() && official.contains(&repository) {
             let remedy = format!(
                 "needs {}, which the image {repository} lacks; set spec.image to the image with shared binaries, or \
@@ -33,7 +33,9 @@ pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
             errors.push(ValidationError::new(FIELD, "Restricted", remedy));
         }
     }
-    if seen.control_plane.as_ref().is_some_and(|set| switches(seen, set)) && data_ends_with_pod(seen) {
+    if observed.control_plane.as_ref().is_some_and(|set| switches(observed, set))
+        && data_ends_with_pod(observed)
+    {
         let remedy = "cannot change, because the database is on an emptyDir and would be lost when the pod is \
              replaced; set it back, or create a new cluster";
         errors.push(ValidationError::new(FIELD, "", remedy));
@@ -42,52 +44,57 @@ pub fn errors(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
 }
 
 /// Whether a restart would cost the database.
-pub fn data_ends_with_pod(seen: &Observed) -> bool {
-    seen.storage().location() == Location::Pod
-        && seen.has_served()
-        && !database_in_pod::is_on_another_volume(seen)
+pub fn data_ends_with_pod(observed: &Observed) -> bool {
+    observed.storage().location() == Location::Pod
+        && observed.has_served()
+        && !database_in_pod::is_on_another_volume(observed)
 }
 
 /// Whether restricted pods exist with other IDs than these. Nobody has asked for that change, so it must cost no data.
-pub fn has_pods_of_another_user(seen: &Observed, user: PodUser) -> bool {
-    let mut users = seen.pods.iter().chain(&seen.etcd_pods).filter_map(|pod| pod.annotation(POD_USER));
+pub fn has_pods_of_another_user(observed: &Observed, user: PodUser) -> bool {
+    let mut users =
+        observed.pods.iter().chain(&observed.etcd_pods).filter_map(|pod| pod.annotation(POD_USER));
     users.any(|text| PodUser::parse(text) != Some(user))
 }
 
 /// Whether the successor of the pod with sqlite needs the kubelet to apply `fsGroup`. For a `local` volume it does so only
 /// if no other pod has that mounted, such as the Job of a Snapshot.
-pub fn hands_over_sqlite(seen: &Observed) -> bool {
-    let set = seen.control_plane.as_ref().filter(|set| seen.storage().is_in_pod() && restricted::is_in(set));
+pub fn hands_over_sqlite(observed: &Observed) -> bool {
+    let set = observed
+        .control_plane
+        .as_ref()
+        .filter(|set| observed.storage().is_in_pod() && restricted::is_in(set));
     set.is_some_and(|set| {
         let template = set.fact.template();
-        seen.pods.iter().any(|pod| pod.annotation(POD_USER) != restricted::user_in(&template))
+        observed.pods.iter().any(|pod| pod.annotation(POD_USER) != restricted::user_in(&template))
     })
 }
 
 /// Whether the namespace would refuse the pods of a former template, while those of the present one may still recover.
-pub fn bars_return(seen: &Observed, present: &Value, former: &Value) -> bool {
-    seen.placement.refuses_root
+pub fn bars_return(observed: &Observed, present: &Value, former: &Value) -> bool {
+    observed.placement.refuses_root
         && restricted::user_in(present).is_some()
         && restricted::user_in(former).is_none()
 }
 
-fn switches(seen: &Observed, set: &Seen<SetFact>) -> bool {
-    restricted::is_in(set) != seen.spec.is_restricted()
+fn switches(observed: &Observed, set: &Object<SetFact>) -> bool {
+    restricted::is_in(set) != observed.spec.is_restricted()
 }
 
 /// The PVCs with files of one user that another one is about to need. Only k0s as root can open any file.
-pub fn claims_to_hand_over(seen: &Observed) -> Vec<&Seen<ClaimFact>> {
-    let has_files = seen.has_served() || !seen.pods.is_empty() || !seen.etcd_pods.is_empty();
-    let sets = seen.etcd.iter().chain(seen.control_plane.iter().filter(|_| seen.spec.is_restricted()));
-    let sets: Vec<_> = sets.filter(|set| has_files && switches(seen, set)).collect();
-    let is_needed = |claim: &&Seen<ClaimFact>| sets.iter().any(|set| claim.stem().ends_with(&set.name));
-    seen.claims.iter().filter(is_needed).filter(|claim| !claim.fact.volume.is_empty()).collect()
+pub fn claims_to_hand_over(observed: &Observed) -> Vec<&Object<ClaimFact>> {
+    let has_files = observed.has_served() || !observed.pods.is_empty() || !observed.etcd_pods.is_empty();
+    let sets =
+        observed.etcd.iter().chain(observed.control_plane.iter().filter(|_| observed.spec.is_restricted()));
+    let sets: Vec<_> = sets.filter(|set| has_files && switches(observed, set)).collect();
+    let is_needed = |claim: &&Object<ClaimFact>| sets.iter().any(|set| claim.stem().ends_with(&set.name));
+    observed.claims.iter().filter(is_needed).filter(|claim| !claim.fact.volume.is_empty()).collect()
 }
 
 /// An error if the kubelet does not apply `fsGroup` to the volume of such a PVC. `policy` is the `fsGroupPolicy` of its CSI
 /// driver, if that is known.
 pub fn volume_error(
-    seen: &Observed,
+    observed: &Observed,
     claim: &str,
     volume: &PersistentVolumeSpec,
     policy: Option<&str>,
@@ -105,7 +112,7 @@ pub fn volume_error(
         (_, Some(_)) => "nfs",
         _ => volume.csi.as_ref().filter(is_ignored)?.driver.as_str(),
     };
-    let instead = if seen.spec.backup_source().is_ok() { "restore a Snapshot into" } else { "create" };
+    let instead = if observed.spec.backup_source().is_ok() { "restore a Snapshot into" } else { "create" };
     let remedy = format!(
         "cannot change, because the {kind} volume of PVC {claim} ignores fsGroup, so the new pods could not open their \
          data; set it back, and {instead} a new cluster with the other setting instead"
@@ -114,12 +121,12 @@ pub fn volume_error(
 }
 
 /// What to do if Pod Security or OpenShift refuses a pod. `is_restricted`: the pod was built for that level.
-pub fn remedy(seen: &Observed, is_restricted: bool, refusal: &str) -> Option<&'static str> {
+pub fn remedy(observed: &Observed, is_restricted: bool, refusal: &str) -> Option<&'static str> {
     let by_openshift = refusal.contains("security context constraint");
     if !by_openshift && !refusal.contains("PodSecurity") {
         return None;
     }
-    Some(match (is_restricted, seen.spec.is_restricted()) {
+    Some(match (is_restricted, observed.spec.is_restricted()) {
         (true, _) if by_openshift => {
             "allow the manager to get the Namespace, whose annotations give the permitted user IDs, and \
              check spec.podTemplate and spec.patches"

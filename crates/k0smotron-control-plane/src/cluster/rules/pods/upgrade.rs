@@ -31,47 +31,48 @@ const BY_WAKING_UP: &str = "WakingUp";
 const BY_OTHER: &str = "Other";
 
 /// Whether the spec asks for the versions that wrote this Snapshot. What ran since does not matter once it is restored.
-pub(in crate::cluster) fn is_way_back(seen: &Observed, wanted: &Wanted<'_>, snapshot: &str) -> bool {
-    seen.stored(snapshot).is_some_and(|it| it.was_written_by(&wanted.version, minor(&wanted.etcd_image)))
+pub(in crate::cluster) fn is_way_back(observed: &Observed, wanted: &Wanted<'_>, snapshot: &str) -> bool {
+    observed.stored(snapshot).is_some_and(|it| it.was_written_by(&wanted.version, minor(&wanted.etcd_image)))
 }
 
 /// Whether the pods start with such a Snapshot now.
-pub(in crate::cluster) fn starts_over(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    let record = seen.data_record().filter(|it| it.phase == DataPhase::Starting);
-    record.and_then(|it| it.snapshot.as_deref()).is_some_and(|name| is_way_back(seen, wanted, name))
+pub(in crate::cluster) fn starts_over(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    let record = observed.data_record().filter(|it| it.phase == DataPhase::Starting);
+    record.and_then(|it| it.snapshot.as_deref()).is_some_and(|name| is_way_back(observed, wanted, name))
 }
 
 /// Why the version or the etcd image of the spec is not followed.
-pub fn blocked(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    blocker(seen, wanted).map(|(_, message)| message)
+pub fn blocked(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    blocker(observed, wanted).map(|(_, message)| message)
 }
 
 /// The same as a value of `status.upgradeBlockedBy`.
-pub(in crate::cluster) fn blocked_by(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    blocker(seen, wanted).map(|(cause, _)| cause.to_owned())
+pub(in crate::cluster) fn blocked_by(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    blocker(observed, wanted).map(|(cause, _)| cause.to_owned())
 }
 
-fn blocker(seen: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
-    if starts_over(seen, wanted) {
+fn blocker(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
+    if starts_over(observed, wanted) {
         return None;
     }
-    let image = seen.control_plane.as_ref().and_then(|set| set.fact.image());
+    let image = observed.control_plane.as_ref().and_then(|set| set.fact.image());
     let version = |image: &str| Image::of(image).k0s_version();
-    let images = seen.pods.iter().map(|pod| &*pod.fact.image);
+    let images = observed.pods.iter().map(|pod| &*pod.fact.image);
     let mut running: Vec<Version> = images.chain(image.as_deref()).filter_map(version).collect();
-    if seen.pods.is_empty() {
+    if observed.pods.is_empty() {
         // A moved cluster has no status until it serves again.
-        let moved = || Some(&seen.stored(seen.data_record()?.moved_with.as_deref()?)?.version);
-        running.extend(seen.status.version.as_ref().or_else(moved).and_then(|text| text.parse().ok()));
+        let moved = || Some(&observed.stored(observed.data_record()?.moved_with.as_deref()?)?.version);
+        running.extend(observed.status.version.as_ref().or_else(moved).and_then(|text| text.parse().ok()));
     } else {
         // The pod template may be one of a rollout that has not begun, so it does not count.
-        running.truncate(seen.pods.len());
+        running.truncate(observed.pods.len());
     }
-    let recorded = seen.status.version.iter().chain(&seen.status.highest_version);
-    let served: Vec<_> = ready_versions(seen).chain(recorded.filter_map(|text| text.parse().ok())).collect();
+    let recorded = observed.status.version.iter().chain(&observed.status.highest_version);
+    let served: Vec<_> =
+        ready_versions(observed).chain(recorded.filter_map(|text| text.parse().ok())).collect();
     let allowed =
-        seen.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
-    let workload = seen.workload.as_ref().and_then(|workload| workload.yes());
+        observed.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
+    let workload = observed.workload.as_ref().and_then(|workload| workload.yes());
     let kubelet = |(node, text): &(String, String)| {
         Some(k0s::Kubelet { node: node.clone(), version: Version::parse_lenient(text).ok()? })
     };
@@ -88,44 +89,44 @@ fn blocker(seen: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String
         return Some((if by_nodes { BY_OLD_KUBELETS } else { BY_OTHER }, blocked.to_string()));
     }
     let other = |message| (BY_OTHER, message);
-    blocked_by_digest(seen, wanted, image.as_deref(), &served)
+    blocked_by_digest(observed, wanted, image.as_deref(), &served)
         .map(other)
-        .or_else(|| blocked_by_nodes(seen, wanted))
-        .or_else(|| blocked_etcd(seen, wanted).map(other))
+        .or_else(|| blocked_by_nodes(observed, wanted))
+        .or_else(|| blocked_etcd(observed, wanted).map(other))
 }
 
 /// The versions of the Ready control plane pods. One whose image does not tell still runs what was reported last.
-pub fn ready_versions(seen: &Observed) -> impl Iterator<Item = Version> {
-    let ready = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
+pub fn ready_versions(observed: &Observed) -> impl Iterator<Item = Version> {
+    let ready = observed.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     ready.filter_map(|pod| {
-        Image::of(&pod.fact.image).k0s_version().or_else(|| seen.status.version.as_ref()?.parse().ok())
+        Image::of(&pod.fact.image).k0s_version().or_else(|| observed.status.version.as_ref()?.parse().ok())
     })
 }
 
 /// The last message, if it had this cause. A stored status without `upgradeBlockedBy` has only one of these texts.
-fn was_blocked<'a>(seen: &'a Observed, cause: &str, texts: &[&str]) -> Option<&'a String> {
-    let blocked = seen.status.conditions.iter().filter(|condition| condition.reason == UPGRADE_BLOCKED);
-    blocked.map(|condition| &condition.message).find(|message| match &seen.status.upgrade_blocked_by {
+fn was_blocked<'a>(observed: &'a Observed, cause: &str, texts: &[&str]) -> Option<&'a String> {
+    let blocked = observed.status.conditions.iter().filter(|condition| condition.reason == UPGRADE_BLOCKED);
+    blocked.map(|condition| &condition.message).find(|message| match &observed.status.upgrade_blocked_by {
         Some(recorded) => recorded == cause,
         None => texts.iter().any(|text| message.contains(text)),
     })
 }
 
 /// The template may wait for the window, so it counts only for members that have no pod.
-pub fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+pub fn blocked_etcd(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
     if let Some(why) = removed_flags(wanted) {
         return Some(format!("spec.storage.etcd.args: {why}"));
     }
-    let template = seen.etcd.as_ref()?.fact.image();
+    let template = observed.etcd.as_ref()?.fact.image();
     let template = template.as_deref();
-    let lacks_pods = count(seen.etcd_pods.len()) < seen.etcd.as_ref()?.fact.replicas.max(1);
+    let lacks_pods = count(observed.etcd_pods.len()) < observed.etcd.as_ref()?.fact.replicas.max(1);
     let to = minor(&wanted.etcd_image)?;
-    let of_pods = seen.etcd_pods.iter().map(|pod| &*pod.fact.image);
+    let of_pods = observed.etcd_pods.iter().map(|pod| &*pod.fact.image);
     // An image that has never started has not touched the data. While a member still has the former one, so does etcd.
-    let former = untried_from(seen).into_iter().chain(template).chain(of_pods.clone());
-    let is_known = !lacks_pods || untried_from(seen).is_some();
+    let former = untried_from(observed).into_iter().chain(template).chain(of_pods.clone());
+    let is_known = !lacks_pods || untried_from(observed).is_some();
     let is_revert =
-        is_known && former.filter_map(minor).any(|from| from == to) && !has_started_above(seen, to);
+        is_known && former.filter_map(minor).any(|from| from == to) && !has_started_above(observed, to);
     let images = of_pods.chain(template.filter(|_| lacks_pods));
     let images = images.filter(|image| !(is_revert && minor(image) > Some(to)));
     if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
@@ -140,12 +141,12 @@ pub fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
     {
         return Some(message(from, "only the next minor version is supported"));
     }
-    if let Some(why) = early_patch(seen, &wanted.etcd_image, &images.collect::<Vec<_>>()) {
+    if let Some(why) = early_patch(observed, &wanted.etcd_image, &images.collect::<Vec<_>>()) {
         return Some(why);
     }
     // If a hibernation has come before the window, the version in the template has never run with the data.
-    let all_ready = !lacks_pods && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
-    let from = template.and_then(minor).filter(|from| *from < to && seen.has_served() && !all_ready)?;
+    let all_ready = !lacks_pods && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
+    let from = template.and_then(minor).filter(|from| *from < to && observed.has_served() && !all_ready)?;
     Some(message(
         from,
         "all members must be Ready first; if they cannot become Ready without another change to the spec, \
@@ -161,18 +162,20 @@ fn removed_flags(wanted: &Wanted<'_>) -> Option<String> {
 }
 
 /// A minor version may need a late patch of the one before it. Once it has started there is no way back to that.
-fn early_patch(seen: &Observed, wanted: &str, running: &[&str]) -> Option<String> {
+fn early_patch(observed: &Observed, wanted: &str, running: &[&str]) -> Option<String> {
     let (from, first, risk) = match minor(wanted)? {
         // It reads its members from a table in which older patches leave promoted learners and removed members (K0S-34). A
         // single member was never a learner.
-        (3, 6) if seen.etcd.as_ref()?.fact.replicas > 1 => (5, 26, "may not start with the member list of"),
+        (3, 6) if observed.etcd.as_ref()?.fact.replicas > 1 => {
+            (5, 26, "may not start with the member list of")
+        }
         (3, 7) => (6, 11, "does not support an upgrade from"),
         _ => return None,
     };
     let is_old = |image: &&&str| minor(image) == Some((3, from)) && patch(image).is_some_and(|it| it < first);
     let (old, tag) = (running.iter().find(is_old)?, Image::of(wanted).tag?);
-    let is_allowed = seen.origin.annotations.get(ALLOW_UNSAFE_UPDATE).is_some_and(|it| it == tag);
-    (!is_allowed && !has_started_above(seen, (3, from))).then(|| {
+    let is_allowed = observed.origin.annotations.get(ALLOW_UNSAFE_UPDATE).is_some_and(|it| it == tag);
+    (!is_allowed && !has_started_above(observed, (3, from))).then(|| {
         format!(
             "etcd 3.{} {risk} {old}; set spec.storage.etcd.image to 3.{from}.{first} or a later 3.{from} first; to \
              upgrade anyway, set annotation {ALLOW_UNSAFE_UPDATE}: {tag}",
@@ -181,12 +184,13 @@ fn early_patch(seen: &Observed, wanted: &str, running: &[&str]) -> Option<String
     })
 }
 
-fn untried_from(seen: &Observed) -> Option<&str> {
-    seen.etcd.as_ref()?.annotation(UNTRIED_FROM)
+fn untried_from(observed: &Observed) -> Option<&str> {
+    observed.etcd.as_ref()?.annotation(UNTRIED_FROM)
 }
 
-fn has_started_above(seen: &Observed, version: (u32, u32)) -> bool {
-    let newer = seen.etcd_pods.iter().map(|pod| &pod.fact).filter(|pod| minor(&pod.image) > Some(version));
+fn has_started_above(observed: &Observed, version: (u32, u32)) -> bool {
+    let newer =
+        observed.etcd_pods.iter().map(|pod| &pod.fact).filter(|pod| minor(&pod.image) > Some(version));
     // etcd reads its arguments before it opens the data.
     let mut opened =
         newer.filter(|pod| !pod.cause().is_some_and(|it| it.contains("flag provided but not defined")));
@@ -194,11 +198,12 @@ fn has_started_above(seen: &Observed, version: (u32, u32)) -> bool {
 }
 
 /// Records the way back. A pod that cannot pull its image does not show whether an earlier one could.
-pub fn with_way_back(seen: &Observed, mut template: Template) -> Template {
-    let former = untried_from(seen).map(str::to_owned).or_else(|| seen.etcd.as_ref()?.fact.image());
+pub fn with_way_back(observed: &Observed, mut template: Template) -> Template {
+    let former = untried_from(observed).map(str::to_owned).or_else(|| observed.etcd.as_ref()?.fact.image());
     let to = image_of(&template.body).and_then(minor);
-    let is_open =
-        |image: &String| minor(image).is_some_and(|from| Some(from) < to && !has_started_above(seen, from));
+    let is_open = |image: &String| {
+        minor(image).is_some_and(|from| Some(from) < to && !has_started_above(observed, from))
+    };
     template.annotations.remove(UNTRIED_FROM);
     template.annotations.extend(former.filter(is_open).map(|image| (UNTRIED_FROM.to_owned(), image)));
     template
@@ -214,13 +219,13 @@ fn other_etcd_version<'a>(running: &'a str, wanted: &'a str) -> Option<&'a str> 
 
 /// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.
 fn blocked_by_digest(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
     image: Option<&str>,
     served: &[Version],
 ) -> Option<String> {
     let digest = Image::of(&wanted.image).digest?;
-    let running = seen.pods.iter().map(|pod| &*pod.fact.image).chain(image).map(Image::of);
+    let running = observed.pods.iter().map(|pod| &*pod.fact.image).chain(image).map(Image::of);
     let mut versions =
         running.filter(|image| image.digest == Some(digest)).filter_map(|image| image.k0s_version());
     let target = Image::of(&wanted.image).k0s_version()?;
@@ -231,9 +236,9 @@ fn blocked_by_digest(
 }
 
 /// Whether an upgrade to another minor version is about to begin, for which the versions of the kubelets must be known.
-pub fn needs_kubelets(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    let runs = seen.status.version.as_ref().and_then(|text| text.parse::<Version>().ok());
-    let live = seen.control_plane.as_ref().and_then(|set| set.fact.image());
+pub fn needs_kubelets(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    let runs = observed.status.version.as_ref().and_then(|text| text.parse::<Version>().ok());
+    let live = observed.control_plane.as_ref().and_then(|set| set.fact.image());
     let template = live.as_deref().and_then(|image| Image::of(image).k0s_version());
     let minor = |version: &Version| (version.major(), version.minor());
     let target = minor(&wanted.version);
@@ -242,22 +247,22 @@ pub fn needs_kubelets(seen: &Observed, wanted: &Wanted<'_>) -> bool {
 
 /// An upgrade to another minor version cannot be undone. So it does not begin just because the nodes are not known for
 /// a moment.
-fn blocked_by_nodes(seen: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
-    let why = seen.workload.as_ref().map(|workload| workload.why_not());
-    if why == Some(None) || !needs_kubelets(seen, wanted) {
+fn blocked_by_nodes(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
+    let why = observed.workload.as_ref().map(|workload| workload.why_not());
+    if why == Some(None) || !needs_kubelets(observed, wanted) {
         return None;
     }
     // Old nodes that blocked it before still do, until they are known to be updated.
     let old_nodes = UpgradeBlocked::OldKubelets { to: wanted.version.clone(), nodes: Vec::new() }.to_string();
     let texts = [old_nodes.split_once(": ")?.0, "kubelets more than "];
-    if let Some(message) = was_blocked(seen, BY_OLD_KUBELETS, &texts) {
+    if let Some(message) = was_blocked(observed, BY_OLD_KUBELETS, &texts) {
         return Some((BY_OLD_KUBELETS, message.clone()));
     }
-    if why.is_none() && wakes_up(seen, wanted) {
+    if why.is_none() && wakes_up(observed, wanted) {
         return Some((BY_WAKING_UP, WAKING.to_owned()));
     }
-    let until = seen.nodes_unknown_since.and_then(|since| since.checked_add(NODES_TIMEOUT).ok());
-    let (why, until) = (why??, until.filter(|until| *until > seen.now)?);
+    let until = observed.nodes_unknown_since.and_then(|since| since.checked_add(NODES_TIMEOUT).ok());
+    let (why, until) = (why??, until.filter(|until| *until > observed.now)?);
     let message = format!(
         "waiting until {} for the versions of the nodes, which the workload cluster does not report: {why}",
         until.strftime("%T")
@@ -266,11 +271,12 @@ fn blocked_by_nodes(seen: &Observed, wanted: &Wanted<'_>) -> Option<(&'static st
 }
 
 /// Whether no pod has been Ready since a hibernation, and it is too early to doubt that one will be.
-fn wakes_up(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+fn wakes_up(observed: &Observed, wanted: &Wanted<'_>) -> bool {
     let deadline = SignedDuration::from_secs(i64::from(wanted.spec.progress_deadline_seconds()));
-    let mut ages = seen.pods.iter().filter_map(|pod| Some(seen.now.duration_since(pod.created?)));
-    let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
+    let mut ages = observed.pods.iter().filter_map(|pod| Some(observed.now.duration_since(pod.created?)));
+    let last = conditions::find(&observed.status.conditions, up_to_date::TYPE);
     let was_asleep = last.is_some_and(|last| last.reason == up_to_date::HIBERNATED)
-        || was_blocked(seen, BY_WAKING_UP, &["the cluster wakes up with its former version first"]).is_some();
-    hibernation::is_stopped(seen) || (was_asleep && ages.all(|age| age < deadline))
+        || was_blocked(observed, BY_WAKING_UP, &["the cluster wakes up with its former version first"])
+            .is_some();
+    hibernation::is_stopped(observed) || (was_asleep && ages.all(|age| age < deadline))
 }

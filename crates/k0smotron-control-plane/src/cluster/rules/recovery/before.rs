@@ -27,34 +27,35 @@ pub struct HeldUpgrade {
     pub wait: Wait,
 }
 
-pub fn gate(seen: &Observed) -> Gate<'_> {
+pub fn gate(observed: &Observed) -> Gate<'_> {
     Gate {
-        namespace: &seen.origin.namespace,
-        cluster: &seen.origin.name,
-        backup: seen.spec.backup.as_ref().filter(|_| seen.has_served()),
-        is_covered: seen.spec.backup_source().is_ok() && seen.spec.shares_its_database(),
-        annotations: &seen.origin.annotations,
-        created: seen.created,
-        conditions: &seen.status.conditions,
-        facts: &seen.recovery.before,
-        now: seen.now,
+        namespace: &observed.origin.namespace,
+        cluster: &observed.origin.name,
+        backup: observed.spec.backup.as_ref().filter(|_| observed.has_served()),
+        is_covered: observed.spec.backup_source().is_ok() && observed.spec.shares_its_database(),
+        annotations: &observed.origin.annotations,
+        created: observed.created,
+        conditions: &observed.status.conditions,
+        facts: &observed.recovery.before,
+        now: observed.now,
     }
 }
 
 /// Judges the templates that the StatefulSets would get now, so that no Snapshot is taken for an upgrade that something
 /// else holds back. That of the control plane comes first. A restore starts from a Snapshot anyway.
-pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Option<HeldUpgrade> {
-    let gate = gate(seen);
+pub fn upgrade(observed: &Observed, templates: [(Set, Option<&Template>); 2]) -> Option<HeldUpgrade> {
+    let gate = gate(observed);
     let raised =
-        templates.into_iter().filter_map(|(set, template)| Some((set, raises(seen, set, template?)?)));
+        templates.into_iter().filter_map(|(set, template)| Some((set, raises(observed, set, template?)?)));
     let (sets, occasions): (Vec<_>, Vec<_>) = raised.unzip();
-    let occasion =
-        *occasions.first().filter(|it| gate.is_wanted(**it) && seen.data_phase() == DataPhase::Serving)?;
+    let occasion = *occasions
+        .first()
+        .filter(|it| gate.is_wanted(**it) && observed.data_phase() == DataPhase::Serving)?;
     let mut wait = gate.upgrade(occasion, RECENT);
     // A template that no restart follows would let the Snapshot grow old, and any evicted pod would begin the upgrade.
     // Pods restart for a new address in any case.
     let address = templates[0].1.and_then(|it| it.annotations.get(ENDPOINT)).map(String::as_str);
-    if seen.control_plane.as_ref().is_some_and(|live| live.annotation(ENDPOINT) == address) {
+    if observed.control_plane.as_ref().is_some_and(|live| live.annotation(ENDPOINT) == address) {
         let postponed = |reason, until: &str, again| {
             let message = format!(
                 "{occasion} begins after a Snapshot, when {until}; other changes to the pods wait too. To \
@@ -63,18 +64,18 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
             let wait = Wait { has_failed: false, message, request: None, again };
             Some(HeldUpgrade { sets: sets.clone(), reason, wait })
         };
-        if let Some(opening) = window::closed_until(&seen.spec, seen.now) {
-            let start = opening.checked_sub(AHEAD_OF_WINDOW).ok().filter(|start| *start > seen.now);
+        if let Some(opening) = window::closed_until(&observed.spec, observed.now) {
+            let start = opening.checked_sub(AHEAD_OF_WINDOW).ok().filter(|start| *start > observed.now);
             if start.is_some() || wait.is_none() {
                 let until = format!("spec.rollout.window opens at {opening}");
                 return postponed(up_to_date::OUTSIDE_WINDOW, &until, start.or(Some(opening)));
             }
         }
-        if seen.ready() > 0 && etcd_lacks_a_member(seen) {
+        if observed.ready() > 0 && etcd_lacks_a_member(observed) {
             return postponed(up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, "all members of etcd are Ready", None);
         }
     }
-    if let Some(wait) = wait.as_mut().filter(|_| seen.control_plane.is_none()) {
+    if let Some(wait) = wait.as_mut().filter(|_| observed.control_plane.is_none()) {
         wait.message.push_str(
             "; the control plane's StatefulSet is missing, so the API is down. To start it without the \
              upgrade, set spec.version back",
@@ -86,33 +87,36 @@ pub fn upgrade(seen: &Observed, templates: [(Set, Option<&Template>); 2]) -> Opt
 }
 
 /// Follows the version that has served while sqlite lacks its StatefulSet, because the Snapshot before the upgrade needs a pod.
-pub fn start_without_upgrade(seen: &mut Observed) {
+pub fn start_without_upgrade(observed: &mut Observed) {
     let parse = |text: &str| text.parse::<k0s::Version>().ok().map(|it| (it.major(), it.minor()));
     let (from, to) =
-        (seen.status.version.as_deref().and_then(parse), seen.spec.wanted_version().and_then(parse));
-    if seen.control_plane.is_none()
-        && seen.storage().is_in_pod()
-        && seen.data_phase() == DataPhase::Serving
-        && from.zip(to).is_some_and(|(from, to)| from < to && gate(seen).is_wanted(Occasion::K0s(to.0, to.1)))
+        (observed.status.version.as_deref().and_then(parse), observed.spec.wanted_version().and_then(parse));
+    if observed.control_plane.is_none()
+        && observed.storage().is_in_pod()
+        && observed.data_phase() == DataPhase::Serving
+        && from
+            .zip(to)
+            .is_some_and(|(from, to)| from < to && gate(observed).is_wanted(Occasion::K0s(to.0, to.1)))
     {
-        seen.spec.version.clone_from(&seen.status.version);
+        observed.spec.version.clone_from(&observed.status.version);
     }
 }
 
 /// No Ready pod restarts until that has changed.
-fn etcd_lacks_a_member(seen: &Observed) -> bool {
-    let ready = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
-    seen.etcd_record()
-        .is_some_and(|it| it.joining.is_some() || ready < it.members.len().max(seen.etcd_pods.len()))
+fn etcd_lacks_a_member(observed: &Observed) -> bool {
+    let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
+    observed
+        .etcd_record()
+        .is_some_and(|it| it.joining.is_some() || ready < it.members.len().max(observed.etcd_pods.len()))
 }
 
 /// The upgrade that begins with this template.
-fn raises(seen: &Observed, set: Set, template: &Template) -> Option<Occasion> {
+fn raises(observed: &Observed, set: Set, template: &Template) -> Option<Occasion> {
     let to = minor(api::records::image_of(&template.body)?)?;
-    let from = if let Some(live) = set.of(seen) {
+    let from = if let Some(live) = set.of(observed) {
         minor(&live.fact.image()?)?
     } else {
-        let served = seen.status.version.as_ref().filter(|_| set == Set::ControlPlane)?;
+        let served = observed.status.version.as_ref().filter(|_| set == Set::ControlPlane)?;
         served.parse::<k0s::Version>().ok().map(|version| (version.major(), version.minor()))?
     };
     (from < to).then_some(if set == Set::Etcd {
@@ -123,35 +127,36 @@ fn raises(seen: &Observed, set: Set, template: &Template) -> Option<Occasion> {
 }
 
 /// The annotation that has skipped a Snapshot, once its upgrade has begun.
-pub fn used_skip(seen: &Observed) -> Option<String> {
+pub fn used_skip(observed: &Observed) -> Option<String> {
     // Each reconcile asks, and the images are in JSON text.
-    seen.origin.annotations.get(SKIP_SNAPSHOT)?;
-    let version = |set: Set| minor(&set.of(seen)?.fact.image()?);
-    gate(seen).used_skip(version(Set::ControlPlane), version(Set::Etcd)).map(str::to_owned)
+    observed.origin.annotations.get(SKIP_SNAPSHOT)?;
+    let version = |set: Set| minor(&set.of(observed)?.fact.image()?);
+    gate(observed).used_skip(version(Set::ControlPlane), version(Set::Etcd)).map(str::to_owned)
 }
 
 /// After a hibernation and during a restore, a Snapshot has every write already.
-fn deletes_unsaved_data(seen: &Observed) -> bool {
-    let last = seen.data_record().and_then(|it| it.final_snapshot.as_ref()).filter(|_| seen.pods.is_empty());
-    let mut stored = seen.recovery.before.snapshots.iter().filter(|it| it.spec.stored.is_some());
+fn deletes_unsaved_data(observed: &Observed) -> bool {
+    let last =
+        observed.data_record().and_then(|it| it.final_snapshot.as_ref()).filter(|_| observed.pods.is_empty());
+    let mut stored = observed.recovery.before.snapshots.iter().filter(|it| it.spec.stored.is_some());
     let is_saved = last.is_some_and(|name| stored.any(|it| it.metadata.name.as_ref() == Some(name)))
-        || matches!(seen.data_phase(), DataPhase::Replacing | DataPhase::Starting);
-    seen.has_finalizer && !seen.orphans() && !is_saved
+        || matches!(observed.data_phase(), DataPhase::Replacing | DataPhase::Starting);
+    observed.has_finalizer && !observed.orphans() && !is_saved
 }
 
 /// The Snapshot that a deletion lacks.
-pub fn lacking_at_deletion(seen: &Observed) -> Option<Wait> {
-    gate(seen).lacking_at_deletion().filter(|_| deletes_unsaved_data(seen))
+pub fn lacking_at_deletion(observed: &Observed) -> Option<Wait> {
+    gate(observed).lacking_at_deletion().filter(|_| deletes_unsaved_data(observed))
 }
 
 /// The same, if it can still be taken. In the foreground, an admission policy keeps the StatefulSets and the CAs from
 /// garbage collection (H-161).
-pub fn deletion(seen: &Observed) -> Option<Wait> {
-    let (gate, is_etcd) = (gate(seen), seen.spec.backup_source() == Ok(Database::Etcd));
-    let set = if is_etcd { Set::Etcd } else { Set::ControlPlane }.of(seen).filter(|set| !set.deleting)?;
+pub fn deletion(observed: &Observed) -> Option<Wait> {
+    let (gate, is_etcd) = (gate(observed), observed.spec.backup_source() == Ok(Database::Etcd));
+    let set = if is_etcd { Set::Etcd } else { Set::ControlPlane }.of(observed).filter(|set| !set.deleting)?;
     // No pod starts again, and without one a Job can only read the sqlite of a hibernation.
-    let is_served = set.fact.replicas > 0 || (!is_etcd && seen.data_phase() != DataPhase::Serving);
+    let is_served = set.fact.replicas > 0 || (!is_etcd && observed.data_phase() != DataPhase::Serving);
     // The Job for sqlite mounts the PVC, which Kubernetes refuses once that is deleted.
-    let is_readable = is_served && (is_etcd || !claims::with_data(seen).any(|claim| claim.deleting));
-    gate.deletion().filter(|_| deletes_unsaved_data(seen) && (is_readable || !gate.is_default()))
+    let is_readable = is_served && (is_etcd || !claims::with_data(observed).any(|claim| claim.deleting));
+    gate.deletion().filter(|_| deletes_unsaved_data(observed) && (is_readable || !gate.is_default()))
 }

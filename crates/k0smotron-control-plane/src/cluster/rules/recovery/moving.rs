@@ -11,30 +11,34 @@ use crate::cluster::rules::pods::{hibernation, rollback};
 use crate::cluster::rules::spec::validation;
 
 /// Why a cluster with this record must not move.
-pub fn blocker(seen: &Observed, record: &DataRecord) -> Option<(Reason, String)> {
-    if let Some(secrets @ [_, ..]) = seen.recovery.unmovable.as_deref() {
-        let (namespace, secrets) = (&seen.origin.namespace, secrets.join(" "));
+pub fn blocker(observed: &Observed, record: &DataRecord) -> Option<(Reason, String)> {
+    if let Some(secrets @ [_, ..]) = observed.recovery.unmovable.as_deref() {
+        let (namespace, secrets) = (&observed.origin.namespace, secrets.join(" "));
         let message = format!(
             "a move needs the Secrets of the backup: kubectl label secret -n {namespace} {secrets} {LABEL_MOVE}="
         );
         return Some((reasons::NOT_PREPARED, message));
     }
-    let is_saved = record.final_snapshot.as_ref().is_some_and(|name| seen.stored(name).is_some());
-    let is_down = seen.pods.is_empty() && seen.etcd_pods.is_empty();
+    let is_saved = record.final_snapshot.as_ref().is_some_and(|name| observed.stored(name).is_some());
+    let is_down = observed.pods.is_empty() && observed.etcd_pods.is_empty();
     let (reason, message) = match record.phase {
-        _ if request::database(seen).is_err() => (
+        _ if request::database(observed).is_err() => (
             reasons::NOT_PREPARED,
             "sqlite can move only with a PVC in spec.persistence, and no mount over it",
         ),
         DataPhase::Replacing => (reasons::NOT_HIBERNATED, "a Snapshot is being restored"),
-        _ if !hibernation::is_wanted(seen) => {
+        _ if !hibernation::is_wanted(observed) => {
             (reasons::NOT_HIBERNATED, "before a move, set spec.hibernate to true")
         }
-        _ if validation::wanted(seen).is_ok_and(|wanted| rollback::hides_a_mistake(seen, &wanted)) => (
-            reasons::NOT_PREPARED,
-            "the pods cannot start with this spec, and their last working pod template does not move; \
+        _ if validation::wanted(observed)
+            .is_ok_and(|wanted| rollback::hides_a_mistake(observed, &wanted)) =>
+        {
+            (
+                reasons::NOT_PREPARED,
+                "the pods cannot start with this spec, and their last working pod template does not move; \
              correct the spec",
-        ),
+            )
+        }
         DataPhase::Stopped if is_saved && is_down => return None,
         DataPhase::Stopped if is_saved => (reasons::TAKING_FINAL_SNAPSHOT, "the last pods are ending"),
         DataPhase::Stopping => (reasons::TAKING_FINAL_SNAPSHOT, "the data is being saved"),

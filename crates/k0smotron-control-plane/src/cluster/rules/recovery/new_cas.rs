@@ -16,101 +16,106 @@ use crate::cluster::rules::certificates::{self, Certificates};
 use crate::cluster::rules::pods::hibernation;
 
 /// The value of the annotation that replaces the present CAs.
-pub fn confirmation(seen: &Observed) -> Option<String> {
-    let trusted = seen.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
-    Some(api::restore::confirmation(&seen.origin.uid, trusted, 0))
+pub fn confirmation(observed: &Observed) -> Option<String> {
+    let trusted = observed.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
+    Some(api::restore::confirmation(&observed.origin.uid, trusted, 0))
 }
 
 /// Whether some CAs are new already. Then no pod may start before all are.
-pub fn have_begun(seen: &Observed) -> bool {
-    let mut marks = seen.secrets.iter().filter_map(|secret| secret.annotation(REPLACE_CAS));
-    hibernation::is_stopped(seen) && marks.any(|mark| Some(mark) == confirmation(seen).as_deref())
+pub fn have_begun(observed: &Observed) -> bool {
+    let mut marks = observed.secrets.iter().filter_map(|secret| secret.annotation(REPLACE_CAS));
+    hibernation::is_stopped(observed) && marks.any(|mark| Some(mark) == confirmation(observed).as_deref())
 }
 
 /// The CAs that are still to be generated.
-pub fn outdated(seen: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
-    let value = confirmation(seen);
-    let mark = |ca| seen.secret(&wanted.certificate_secret(ca))?.annotation(REPLACE_CAS);
+pub fn outdated(observed: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
+    let value = confirmation(observed);
+    let mark = |ca| observed.secret(&wanted.certificate_secret(ca))?.annotation(REPLACE_CAS);
     wanted
         .storage
         .cas()
         .into_iter()
-        .filter(|ca| !is_of_user(seen, wanted, *ca) && mark(*ca) != value.as_deref())
+        .filter(|ca| !is_of_user(observed, wanted, *ca) && mark(*ca) != value.as_deref())
         .collect()
 }
 
-fn is_of_user(seen: &Observed, wanted: &Wanted<'_>, ca: CertificateType) -> bool {
+fn is_of_user(observed: &Observed, wanted: &Wanted<'_>, ca: CertificateType) -> bool {
     certificates::is_named(wanted, ca)
-        || seen.secret(&wanted.certificate_secret(ca)).is_some_and(|it| !seen.origin.controls(it))
+        || observed.secret(&wanted.certificate_secret(ca)).is_some_and(|it| !observed.origin.controls(it))
 }
 
-fn secrets_of_user(seen: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
-    let of_user = wanted.storage.cas().into_iter().filter(|ca| is_of_user(seen, wanted, *ca));
+fn secrets_of_user(observed: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
+    let of_user = wanted.storage.cas().into_iter().filter(|ca| is_of_user(observed, wanted, *ca));
     of_user.map(|ca| wanted.certificate_secret(ca)).collect()
 }
 
 /// The digests of a CA's certificate and public key. With the old key, forged certificates would stay valid.
-fn digests_of<'a>(seen: &'a Observed, secret: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    let found = seen.secret(secret).into_iter();
+fn digests_of<'a>(observed: &'a Observed, secret: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    let found = observed.secret(secret).into_iter();
     found.flat_map(|it| [it.fact.certificate.as_deref(), it.fact.public_key.as_deref()]).flatten()
 }
 
 /// The digests of the trusted CAs, if they are recorded.
-fn recorded(seen: &Observed) -> Option<&str> {
-    let set = seen.control_plane.as_ref()?;
+fn recorded(observed: &Observed) -> Option<&str> {
+    let set = observed.control_plane.as_ref()?;
     set.annotation(EACH_CA)?.strip_prefix(set.annotation(TRUSTED_CAS)?)
 }
 
 /// The digest of all CAs does not tell which of the user's have new keys.
-fn lacks_digests(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    recorded(seen).is_none() && !secrets_of_user(seen, wanted).is_empty()
+fn lacks_digests(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+    recorded(observed).is_none() && !secrets_of_user(observed, wanted).is_empty()
 }
 
 /// The value of [`EACH_CA`], if it must be written.
-pub fn digests_due(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
-    let trusted = seen.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
-    let is_due = hibernation::is_wanted(seen)
-        && !seen.recovery.is_paused
+pub fn digests_due(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+    let trusted = observed.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
+    let is_due = hibernation::is_wanted(observed)
+        && !observed.recovery.is_paused
         && certificates.digest.as_deref() == Some(trusted)
-        && !secrets_of_user(seen, wanted).is_empty();
+        && !secrets_of_user(observed, wanted).is_empty();
     let cas = is_due.then(|| wanted.storage.cas())?.into_iter();
-    let each: Vec<_> = cas.flat_map(|ca| digests_of(seen, &wanted.certificate_secret(ca))).collect();
+    let each: Vec<_> = cas.flat_map(|ca| digests_of(observed, &wanted.certificate_secret(ca))).collect();
     let each = format!(",{}", each.join(","));
-    (recorded(seen) != Some(&each)).then(|| format!("{trusted}{each}"))
+    (recorded(observed) != Some(&each)).then(|| format!("{trusted}{each}"))
 }
 
 /// Why the CAs cannot be replaced now.
-fn blocker(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
-    let is_down = hibernation::is_stopped(seen) && seen.pods.is_empty() && seen.etcd_pods.is_empty();
-    if copies::are_in_bucket(seen) || seen.control_plane.is_none() {
+fn blocker(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+    let is_down =
+        hibernation::is_stopped(observed) && observed.pods.is_empty() && observed.etcd_pods.is_empty();
+    if copies::are_in_bucket(observed) || observed.control_plane.is_none() {
         return Some("wake the cluster and hibernate it again".to_owned());
     }
-    if !is_down || seen.data_phase() == DataPhase::Stopping {
+    if !is_down || observed.data_phase() == DataPhase::Stopping {
         return Some("wait until all pods have ended".to_owned());
     }
-    let former = recorded(seen).unwrap_or_default();
-    let mut unchanged = secrets_of_user(seen, wanted);
+    let former = recorded(observed).unwrap_or_default();
+    let mut unchanged = secrets_of_user(observed, wanted);
     if certificates.distrusted {
         unchanged
-            .retain(|name| digests_of(seen, name).any(|digest| former.split(',').any(|it| it == digest)));
+            .retain(|name| digests_of(observed, name).any(|digest| former.split(',').any(|it| it == digest)));
     }
     (!unchanged.is_empty()).then(|| format!("put new keys into your own Secrets {}", unchanged.join(", ")))
 }
 
 /// The next step, if the CAs are being replaced.
-pub fn next(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<Recovery> {
-    let is_asked = hibernation::is_wanted(seen)
-        && seen.origin.annotations.get(REPLACE_CAS).is_some_and(|it| Some(it) == confirmation(seen).as_ref());
-    if !(have_begun(seen) || (is_asked && blocker(seen, wanted, certificates).is_none())) {
+pub fn next(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<Recovery> {
+    let is_asked = hibernation::is_wanted(observed)
+        && observed
+            .origin
+            .annotations
+            .get(REPLACE_CAS)
+            .is_some_and(|it| Some(it) == confirmation(observed).as_ref());
+    if !(have_begun(observed) || (is_asked && blocker(observed, wanted, certificates).is_none())) {
         return None;
     }
     // The final Snapshot has the old CAs. Another one is taken afterwards.
     if let Some(record) =
-        seen.data_record().filter(|it| it.phase == DataPhase::Stopped && copies::are_here(seen))
+        observed.data_record().filter(|it| it.phase == DataPhase::Stopped && copies::are_here(observed))
     {
         return Some(Recovery::record(record.serving()));
     }
-    let step = if outdated(seen, wanted).is_empty() {
+    let step = if outdated(observed, wanted).is_empty() {
         certificates.digest.clone().map(DataStep::TrustCas)
     } else {
         Some(DataStep::GenerateCas)
@@ -119,18 +124,19 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -
 }
 
 /// How to replace the CAs. A cluster without backups says so on request, so that a manager upgrade changes no status.
-pub fn offer(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
-    let is_of_interest = seen.origin.annotations.contains_key(REPLACE_CAS) || seen.data_record().is_some();
-    (is_of_interest && hibernation::is_wanted(seen)).then(|| match blocker(seen, wanted, certificates) {
+pub fn offer(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+    let is_of_interest =
+        observed.origin.annotations.contains_key(REPLACE_CAS) || observed.data_record().is_some();
+    (is_of_interest && hibernation::is_wanted(observed)).then(|| match blocker(observed, wanted, certificates) {
         Some(first) => format!("to replace the CAs, first {first}"),
-        None if lacks_digests(seen, wanted) => format!(
+        None if lacks_digests(observed, wanted) => format!(
             "the manager cannot tell whether all of the Secrets {} have new keys; to replace the CAs, which locks out all workers, check that and set the annotation {REPLACE_CAS}={}",
-            secrets_of_user(seen, wanted).join(", "),
-            confirmation(seen).unwrap_or_default()
+            secrets_of_user(observed, wanted).join(", "),
+            confirmation(observed).unwrap_or_default()
         ),
         None => format!(
             "to replace the CAs, which locks out all workers, set the annotation {REPLACE_CAS}={}",
-            confirmation(seen).unwrap_or_default()
+            confirmation(observed).unwrap_or_default()
         ),
     })
 }

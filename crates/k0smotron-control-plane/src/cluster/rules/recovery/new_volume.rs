@@ -15,7 +15,7 @@ use crate::cluster::rules::storage::{claims, volumes};
 pub const CREATED_FOR: &str = "k0smotron.io/restore";
 
 /// The spec of the StatefulSet with the database, which may not exist yet.
-pub fn set_spec(seen: &Observed, wanted: &Wanted<'_>) -> Value {
+pub fn set_spec(observed: &Observed, wanted: &Wanted<'_>) -> Value {
     let (part, target) = if wanted.runs_etcd() {
         (Part::Etcd, customise::ETCD)
     } else {
@@ -24,24 +24,24 @@ pub fn set_spec(seen: &Observed, wanted: &Wanted<'_>) -> Value {
     let plain = sample::template(wanted, target);
     // A patch that does not fit is reported as an error of the spec.
     let pod = customise::template(wanted, target, plain.clone()).unwrap_or(plain);
-    let mut set = volumes::stateful_set(seen, wanted, part, 1, &sample::as_new(pod));
+    let mut set = volumes::stateful_set(observed, wanted, part, 1, &sample::as_new(pod));
     let _ = customise::declared(wanted, &mut set);
     let is_larger =
         |size: &volumes::Size<'_>| Some(&size.set.name) == set.metadata.name.as_ref() && size.grows();
-    if let Some(size) = volumes::sizes(seen, wanted).into_iter().find(is_larger) {
+    if let Some(size) = volumes::sizes(observed, wanted).into_iter().find(is_larger) {
         set.data["spec"]["volumeClaimTemplates"] = size.claim_templates().into();
     }
     set.data["spec"].take()
 }
 
 /// Its size in bytes.
-pub fn capacity(seen: &Observed, wanted: &Wanted<'_>) -> Option<u64> {
-    quantity::bytes(claim(seen, wanted, "").data["spec"]["resources"]["requests"]["storage"].as_str()?)
+pub fn capacity(observed: &Observed, wanted: &Wanted<'_>) -> Option<u64> {
+    quantity::bytes(claim(observed, wanted, "").data["spec"]["resources"]["requests"]["storage"].as_str()?)
 }
 
 /// The PVC as its StatefulSet would create it. It gets the label of a PVC with data when it has been filled.
-pub fn claim(seen: &Observed, wanted: &Wanted<'_>, restore: &str) -> DynamicObject {
-    let set = set_spec(seen, wanted);
+pub fn claim(observed: &Observed, wanted: &Wanted<'_>, restore: &str) -> DynamicObject {
+    let set = set_spec(observed, wanted);
     let template = &set["volumeClaimTemplates"][0];
     let map = |value: &Value| -> std::collections::BTreeMap<String, String> {
         serde_json::from_value(value.clone()).unwrap_or_default()

@@ -18,7 +18,7 @@ use serde_json::json;
 
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::names::short;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::QuorumStep;
@@ -86,11 +86,11 @@ pub struct Recovery {
 
 impl Recovery {
     /// Derives it.
-    pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Self {
-        let Some(record) = seen.data_record() else { return Self::default() };
-        let rules = Rules { seen, wanted, record, target: request::target(seen) };
+    pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Self {
+        let Some(record) = observed.data_record() else { return Self::default() };
+        let rules = Rules { observed, wanted, record, target: request::target(observed) };
         let is_repeated =
-            |(key, value): &(&str, Option<String>)| seen.origin.annotations.get(*key) == value.as_ref();
+            |(key, value): &(&str, Option<String>)| observed.origin.annotations.get(*key) == value.as_ref();
         let is_cancelled = record.snapshot.is_some() && record.snapshot.as_deref() != rules.target;
         let next = match record.phase {
             DataPhase::Serving | DataPhase::Starting => rules.serving(),
@@ -99,7 +99,7 @@ impl Recovery {
             DataPhase::Stopping => rules.stopping(),
             DataPhase::Stopped => rules.stopped(),
         };
-        if record.annotations(&seen.origin).iter().all(is_repeated) {
+        if record.annotations(&observed.origin).iter().all(is_repeated) {
             next
         } else {
             next.with(DataStep::Annotate)
@@ -122,7 +122,7 @@ impl Recovery {
 /// What each phase looks at.
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
-    pub seen: &'a Observed,
+    pub observed: &'a Observed,
     pub wanted: &'a Wanted<'a>,
     pub record: &'a DataRecord,
     /// The Snapshot to restore.
@@ -131,28 +131,30 @@ pub(super) struct Rules<'a> {
 
 impl Rules<'_> {
     fn serving(self) -> Recovery {
-        let Self { seen, record, target, .. } = self;
+        let Self { observed, record, target, .. } = self;
         // A volume that is lost before the first start needs another restore.
-        let is_lost = || !copies::are_here(seen) || seen.pods.iter().any(script::found_no_data);
+        let is_lost = || !copies::are_here(observed) || observed.pods.iter().any(script::found_no_data);
         if record.phase == DataPhase::Starting
-            && ((seen.ready() > 0 && record.copied_at.is_none()) || is_lost())
+            && ((observed.ready() > 0 && record.copied_at.is_none()) || is_lost())
         {
             return Recovery::record(record.serving());
         }
         // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.
-        let is_futile = target.is_some() && seen.status.version.is_none() && seen.ready() == 0;
+        let is_futile = target.is_some() && observed.status.version.is_none() && observed.ready() == 0;
         // etcd is saved over the network, so its deleted PVCs are readable for as long as it runs.
         let is_readable =
-            copies::are_here(seen) || (self.wanted.runs_etcd() && deleted::needed(seen).is_some());
-        let saves =
-            seen.spec.backup.is_some() && is_readable && !is_futile && !seen.recovery.jobs_are_forbidden;
+            copies::are_here(observed) || (self.wanted.runs_etcd() && deleted::needed(observed).is_some());
+        let saves = observed.spec.backup.is_some()
+            && is_readable
+            && !is_futile
+            && !observed.recovery.jobs_are_forbidden;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },
                 snapshot: target.map(str::to_owned),
                 final_snapshot: saves.then(|| self.new_name()),
-                since: Some(seen.now),
-                stopped_by: Some(seen.origin.uid.clone()),
+                since: Some(observed.now),
+                stopped_by: Some(observed.origin.uid.clone()),
                 ..record.clone()
             })
         };
@@ -166,29 +168,29 @@ impl Rules<'_> {
                     .or_else(|| Some(Recovery { job: self.finished_check(snapshot), ..unsaved()? }))
                     .unwrap_or_else(stop)
             }
-            None if saves && hibernation::is_wanted(seen) => stop(),
+            None if saves && hibernation::is_wanted(observed) => stop(),
             None => Recovery::default(),
         }
     }
 
     fn stopping(self) -> Recovery {
-        let Self { seen, record, .. } = self;
+        let Self { observed, record, .. } = self;
         let restores = record.snapshot.is_some();
-        if !restores && !hibernation::is_wanted(seen) {
+        if !restores && !hibernation::is_wanted(observed) {
             return Recovery::record(record.serving());
         }
         let go_on =
             |phase, final_snapshot| Recovery::record(DataRecord { phase, final_snapshot, ..record.clone() });
         let Some(name) = &record.final_snapshot else { return go_on(DataPhase::Stopped, None) };
-        let snapshot = seen.recovery.snapshots.get(name);
-        if snapshot.is_some() && !seen.pods.is_empty() {
+        let snapshot = observed.recovery.snapshots.get(name);
+        if snapshot.is_some() && !observed.pods.is_empty() {
             // Somebody has started an API server since.
             return go_on(DataPhase::Stopping, Some(self.new_name()));
         }
-        if let Some(waiting) = unless_gone(seen.now, seen.control_plane.as_ref(), &seen.pods) {
+        if let Some(waiting) = unless_gone(observed.now, observed.control_plane.as_ref(), &observed.pods) {
             return waiting;
         }
-        let later = |from: Timestamp, time| from.checked_add(time).ok().filter(|at| *at > seen.now);
+        let later = |from: Timestamp, time| from.checked_add(time).ok().filter(|at| *at > observed.now);
         let timeout = if restores { RETRY } else { FINAL_TIMEOUT };
         let deadline = record.since.and_then(|since| later(since, timeout));
         let wait = |message: String, timer| Recovery {
@@ -237,19 +239,20 @@ impl Rules<'_> {
     }
 
     fn stopped(self) -> Recovery {
-        let Self { seen, record, target, .. } = self;
-        let is_outdated = record.final_snapshot.is_some() && !seen.pods.is_empty() && copies::are_here(seen);
+        let Self { observed, record, target, .. } = self;
+        let is_outdated =
+            record.final_snapshot.is_some() && !observed.pods.is_empty() && copies::are_here(observed);
         match target {
             _ if is_outdated => Recovery::record(record.serving()),
             Some(snapshot) => self.before_replacing(snapshot),
-            None if hibernation::is_wanted(seen) => self.unless_down().unwrap_or_default(),
+            None if hibernation::is_wanted(observed) => self.unless_down().unwrap_or_default(),
             // Only the record shows whose they are, until they have been taken back.
-            None if claims::with_data(seen).any(|it| !it.deleting && is_restored(seen, it)) => {
+            None if claims::with_data(observed).any(|it| !it.deleting && is_restored(observed, it)) => {
                 Recovery::default()
             }
             // A cluster that returns to its volumes has no status, so only the Snapshot tells which version wrote them.
             None => Recovery::record(DataRecord {
-                moved_with: record.last_move(&seen.origin).map(str::to_owned),
+                moved_with: record.last_move(&observed.origin).map(str::to_owned),
                 ..record.serving()
             }),
         }
@@ -257,8 +260,8 @@ impl Rules<'_> {
 
     /// What to wait for while the pods must not stop without a final Snapshot (H-91).
     fn unless_given_up(self, reason: Reason, why: &str) -> Option<Recovery> {
-        let deleted = deleted::needed(self.seen)?;
-        let place = if self.seen.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
+        let deleted = deleted::needed(self.observed)?;
+        let place = if self.observed.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message = format!(
             "{why}; the current data is on deleted PVCs, and is lost when their pods stop. To keep the \
              data, remove the annotation {REINITIALIZE} from the control plane. To discard it, run{place}: \
@@ -274,23 +277,23 @@ impl Rules<'_> {
 
     /// The Job that has checked a Snapshot. It stays until the record says so, or the check would run again.
     fn finished_check(self, snapshot: &str) -> Option<WantedJob> {
-        let job = self.seen.recovery.jobs.first()?;
+        let job = self.observed.recovery.jobs.first()?;
         Some(WantedJob { name: job.name.clone(), snapshot: snapshot.to_owned(), fills: false })
     }
 
     /// What to wait for while a pod exists or may be created.
     pub(super) fn unless_down(self) -> Option<Recovery> {
-        let seen = self.seen;
-        unless_gone(seen.now, seen.control_plane.as_ref(), &seen.pods)
-            .or_else(|| unless_gone(seen.now, seen.etcd.as_ref(), &seen.etcd_pods))
+        let observed = self.observed;
+        unless_gone(observed.now, observed.control_plane.as_ref(), &observed.pods)
+            .or_else(|| unless_gone(observed.now, observed.etcd.as_ref(), &observed.etcd_pods))
     }
 
     fn has_quorum_since(self, time: Timestamp) -> bool {
         if !self.wanted.runs_etcd() {
             return true;
         }
-        let members = self.seen.etcd_record().unwrap_or_default().members;
-        let ready = self.seen.etcd_pods.iter().filter(|pod| {
+        let members = self.observed.etcd_record().unwrap_or_default().members;
+        let ready = self.observed.etcd_pods.iter().filter(|pod| {
             pod.fact.ready_since.is_some_and(|since| since <= time)
                 && !pod.deleting
                 && members.iter().any(|it| it.name == pod.name)
@@ -300,13 +303,17 @@ impl Rules<'_> {
 
     /// A name that no Snapshot has had, because each is recorded first, which changes the version of the record.
     fn new_name(self) -> String {
-        let unique = digest(&json!(self.seen.data_map().map(|map| [&map.uid, &map.version])));
-        format!("{}-final-{}", short(&self.seen.origin.name, 48), &unique[..8])
+        let unique = digest(&json!(self.observed.data_map().map(|map| [&map.uid, &map.version])));
+        format!("{}-final-{}", short(&self.observed.origin.name, 48), &unique[..8])
     }
 }
 
 /// No pod is deleted by force, because it may still run on a node that does not answer.
-pub fn unless_gone(now: Timestamp, set: Option<&Seen<SetFact>>, pods: &[Seen<PodFact>]) -> Option<Recovery> {
+pub fn unless_gone(
+    now: Timestamp,
+    set: Option<&Object<SetFact>>,
+    pods: &[Object<PodFact>],
+) -> Option<Recovery> {
     let message = if let Some(pod) = pods.first() {
         let node = pod.fact.ending.as_ref().filter(|(_, by)| *by <= now).map(|(node, _)| {
             format!("; if node {node} is unreachable, start it again, or power it off and delete the Node")

@@ -7,7 +7,7 @@ use api::snapshot::{Database, Stored};
 
 use super::copies;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
@@ -17,47 +17,47 @@ use crate::cluster::rules::storage::{claims, database_in_pod, space};
 use crate::cluster::rules::{certificates, rotation};
 
 /// Whether this is a new cluster that must start from its Snapshot.
-pub fn is_for_new_cluster(seen: &Observed) -> bool {
-    seen.spec.snapshot_to_restore().is_some()
-        && !seen.has_run()
-        && seen.etcd.is_none()
-        && !claims::bring_a_database(seen)
+pub fn is_for_new_cluster(observed: &Observed) -> bool {
+    observed.spec.snapshot_to_restore().is_some()
+        && !observed.has_run()
+        && observed.etcd.is_none()
+        && !claims::bring_a_database(observed)
 }
 
 /// Whether no API server may run, whatever `spec.hibernate` says.
-pub fn keeps_down(seen: &Observed) -> bool {
-    !matches!(seen.data_phase(), DataPhase::Serving | DataPhase::Starting) || is_for_new_cluster(seen)
+pub fn keeps_down(observed: &Observed) -> bool {
+    !matches!(observed.data_phase(), DataPhase::Serving | DataPhase::Starting) || is_for_new_cluster(observed)
 }
 
 /// The value that confirms the next restore, and that tells its objects from those of others.
-pub fn confirmation(seen: &Observed, snapshot: &str) -> String {
+pub fn confirmation(observed: &Observed, snapshot: &str) -> String {
     let restores =
-        seen.data_record().map_or_else(|| DataRecord::first(&seen.origin).restores, |it| it.restores);
-    api::restore::confirmation(&seen.origin.uid, snapshot, restores)
+        observed.data_record().map_or_else(|| DataRecord::first(&observed.origin).restores, |it| it.restores);
+    api::restore::confirmation(&observed.origin.uid, snapshot, restores)
 }
 
 /// The value that confirms it as a copy beside its original. The other one keeps the original's identity.
-pub fn confirmation_of_copy(seen: &Observed, snapshot: &str) -> String {
-    confirmation(seen, &format!("a copy of {snapshot}"))
+pub fn confirmation_of_copy(observed: &Observed, snapshot: &str) -> String {
+    confirmation(observed, &format!("a copy of {snapshot}"))
 }
 
-fn is_confirmed_as_copy(seen: &Observed, snapshot: &str) -> bool {
-    seen.origin.annotations.get(REINITIALIZE) == Some(&confirmation_of_copy(seen, snapshot))
+fn is_confirmed_as_copy(observed: &Observed, snapshot: &str) -> bool {
+    observed.origin.annotations.get(REINITIALIZE) == Some(&confirmation_of_copy(observed, snapshot))
 }
 
 /// Whether the cluster gets the data of this Snapshot, but not its CAs (H-170).
-pub fn is_copy(seen: &Observed, snapshot: &str) -> bool {
-    let original = seen.data_record().and_then(|it| it.copy_of.as_ref());
-    is_confirmed_as_copy(seen, snapshot)
-        || seen.stored(snapshot).is_some_and(|it| Some(&it.data_id) == original)
+pub fn is_copy(observed: &Observed, snapshot: &str) -> bool {
+    let original = observed.data_record().and_then(|it| it.copy_of.as_ref());
+    is_confirmed_as_copy(observed, snapshot)
+        || observed.stored(snapshot).is_some_and(|it| Some(&it.data_id) == original)
 }
 
 /// The Snapshot in the spec, if it has its confirmation or needs none.
-pub fn confirmed(seen: &Observed) -> Option<&str> {
-    seen.spec.snapshot_to_restore().filter(|snapshot| {
-        (is_for_new_cluster(seen) && !seen.recovery.has_twin)
-            || seen.origin.annotations.get(REINITIALIZE) == Some(&confirmation(seen, snapshot))
-            || is_confirmed_as_copy(seen, snapshot)
+pub fn confirmed(observed: &Observed) -> Option<&str> {
+    observed.spec.snapshot_to_restore().filter(|snapshot| {
+        (is_for_new_cluster(observed) && !observed.recovery.has_twin)
+            || observed.origin.annotations.get(REINITIALIZE) == Some(&confirmation(observed, snapshot))
+            || is_confirmed_as_copy(observed, snapshot)
     })
 }
 
@@ -75,33 +75,33 @@ pub fn may_have_data_of(
 }
 
 /// The Snapshot to restore now.
-pub fn target(seen: &Observed) -> Option<&str> {
-    let record = seen.data_record();
-    if seen.data_phase() == DataPhase::Replacing {
-        return confirmed(seen).or(record?.snapshot.as_deref());
+pub fn target(observed: &Observed) -> Option<&str> {
+    let record = observed.data_record();
+    if observed.data_phase() == DataPhase::Replacing {
+        return confirmed(observed).or(record?.snapshot.as_deref());
     }
-    let after_move = || record?.final_snapshot.as_deref().filter(|_| copies::are_in_bucket(seen));
-    confirmed(seen).or_else(after_move).filter(|_| !hibernation::is_wanted(seen))
+    let after_move = || record?.final_snapshot.as_deref().filter(|_| copies::are_in_bucket(observed));
+    confirmed(observed).or_else(after_move).filter(|_| !hibernation::is_wanted(observed))
 }
 
 /// The database, or why no Snapshot can be restored into it.
-pub fn database(seen: &Observed) -> Result<Database, &'static str> {
-    if database_in_pod::is_on_another_volume(seen) {
+pub fn database(observed: &Observed) -> Result<Database, &'static str> {
+    if database_in_pod::is_on_another_volume(observed) {
         return Err(
             "a mount at /var/lib/k0s/db would hide the restored database; restore it into a new cluster without that mount",
         );
     }
-    seen.spec.backup_source().ok().filter(|_| seen.storage().location() == Location::Claims).ok_or(
+    observed.spec.backup_source().ok().filter(|_| observed.storage().location() == Location::Claims).ok_or(
         "a restore needs etcd, or sqlite with spec.persistence.type pvc; restore it into a new cluster of that kind",
     )
 }
 
 /// The version of k0s and the image of etcd with which the pods would start.
-pub fn versions(seen: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) {
-    let image = |set: &Option<Seen<SetFact>>| set.as_ref().and_then(|set| set.fact.image());
-    let (k0s, etcd) = (image(&seen.control_plane), image(&seen.etcd));
-    let goes_back = target(seen).is_some_and(|name| upgrade::is_way_back(seen, wanted, name));
-    let stay = !goes_back && upgrade::blocked(seen, wanted).is_some();
+pub fn versions(observed: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) {
+    let image = |set: &Option<Object<SetFact>>| set.as_ref().and_then(|set| set.fact.image());
+    let (k0s, etcd) = (image(&observed.control_plane), image(&observed.etcd));
+    let goes_back = target(observed).is_some_and(|name| upgrade::is_way_back(observed, wanted, name));
+    let stay = !goes_back && upgrade::blocked(observed, wanted).is_some();
     let version = k0s.filter(|_| stay).and_then(|image| Image::of(&image).k0s_version());
     (
         version.unwrap_or_else(|| wanted.version.clone()),
@@ -110,19 +110,19 @@ pub fn versions(seen: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) 
 }
 
 /// The CAs that must come from the Snapshot, or be generated for a copy.
-pub fn missing_keys(seen: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
+pub fn missing_keys(observed: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
     wanted
         .storage
         .cas()
         .into_iter()
-        .filter(|ca| seen.secret(&wanted.certificate_secret(*ca)).is_none())
+        .filter(|ca| observed.secret(&wanted.certificate_secret(*ca)).is_none())
         .collect()
 }
 
 /// Checks all that needs no Job. The error names cause and remedy.
-pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool) -> Result<(), String> {
-    let (version, etcd_image) = versions(seen, wanted);
-    if let Some(why) = stored.misfit(database(seen)?, &version, minor(&etcd_image)) {
+pub fn fit(observed: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool) -> Result<(), String> {
+    let (version, etcd_image) = versions(observed, wanted);
+    if let Some(why) = stored.misfit(database(observed)?, &version, minor(&etcd_image)) {
         return Err(why);
     }
     if let Some(settings) = stored.network.as_ref().and_then(|it| it.missing_in(&wanted.config)) {
@@ -131,7 +131,7 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool)
              spec.k0sConfig.spec.network"
         ));
     }
-    if let Some(why) = stored.exceeds_quota(space::own_quota(seen), "spec.storage.etcd.args") {
+    if let Some(why) = stored.exceeds_quota(space::own_quota(observed), "spec.storage.etcd.args") {
         return Err(why);
     }
     if wanted.runs_etcd() && stored.etcd_prefix.is_none() {
@@ -139,14 +139,16 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool)
             "it was taken from a control plane on machines; restore it into a K0sControlPlane".to_owned()
         );
     }
-    let keys = seen.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
-    let (generation, sealed) = (rotation::generation(seen), seen.recovery.keyring.as_ref());
-    if let Some(why) = encryption::misfit(&seen.origin.name, generation, rotation::found(seen), sealed) {
+    let keys = observed.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
+    let (generation, sealed) = (rotation::generation(observed), observed.recovery.keyring.as_ref());
+    if let Some(why) =
+        encryption::misfit(&observed.origin.name, generation, rotation::found(observed), sealed)
+    {
         return Err(why);
     }
     for ca in wanted.storage.cas() {
         let (name, theirs) = (wanted.certificate_secret(ca), keys.get(ca.as_str()));
-        match seen.secret(&name) {
+        match observed.secret(&name) {
             Some(ours) if is_copy && theirs.is_some() && ours.fact.certificate.as_ref() == theirs => {
                 let action = if certificates::is_named(wanted, ca) {
                     "remove it from spec.certificateRefs, or name a Secret with new keys there"
@@ -173,8 +175,8 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool)
         }
     }
     // A pod template that is held back would keep its prefix.
-    let other_prefix = stored.etcd_prefix.as_ref().filter(|it| *it != seen.origin.etcd_prefix());
-    match other_prefix.filter(|_| seen.control_plane.is_some()) {
+    let other_prefix = stored.etcd_prefix.as_ref().filter(|it| *it != observed.origin.etcd_prefix());
+    match other_prefix.filter(|_| observed.control_plane.is_some()) {
         Some(other) => Err(format!("it holds the data of cluster {other}; restore it into a new cluster")),
         None => Ok(()),
     }

@@ -12,16 +12,16 @@ use super::new_volume::{self, CREATED_FOR};
 use super::phases::{DataStep, RETRY, Recovery, Rules, WantedJob};
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::claims;
 
 impl Rules<'_> {
     /// What is still to do before a Snapshot is known to be usable.
     pub(super) fn unless_checked(self, snapshot: &str) -> Option<Recovery> {
-        let Self { seen, wanted, record, .. } = self;
-        let Some(stored) = seen.stored(snapshot) else {
-            let why = match seen.recovery.snapshots.get(snapshot).map(api::Snapshot::failure) {
+        let Self { observed, wanted, record, .. } = self;
+        let Some(stored) = observed.stored(snapshot) else {
+            let why = match observed.recovery.snapshots.get(snapshot).map(api::Snapshot::failure) {
                 Some(Some(_)) => {
                     return Some(self.failure(snapshot, "it has failed; choose one that is Ready"));
                 }
@@ -35,42 +35,45 @@ impl Rules<'_> {
                 format!("Snapshot {snapshot} {why}"),
             ));
         };
-        if let Err(why) = request::fit(seen, wanted, stored, request::is_copy(seen, snapshot)) {
+        if let Err(why) = request::fit(observed, wanted, stored, request::is_copy(observed, snapshot)) {
             return Some(self.failure(snapshot, &why));
         }
         if record.phase != DataPhase::Starting && record.snapshot.as_deref() == Some(snapshot) {
             return None;
         }
-        let inputs =
-            json!([request::confirmation(seen, snapshot), stored.sha256, new_volume::capacity(seen, wanted)]);
+        let inputs = json!([
+            request::confirmation(observed, snapshot),
+            stored.sha256,
+            new_volume::capacity(observed, wanted)
+        ]);
         self.unless_done(snapshot, reasons::CHECKING, &digest(&inputs))
     }
 
     /// The last steps that a user can cancel.
     pub(super) fn before_replacing(self, snapshot: &str) -> Recovery {
-        let Self { seen, wanted, record, .. } = self;
+        let Self { observed, wanted, record, .. } = self;
         if let Some(waiting) = self.unless_checked(snapshot) {
             return waiting;
         }
         if record.snapshot.is_none() {
             return Recovery::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
         }
-        let (expendable, others): (Vec<_>, Vec<_>) =
-            claims::replaced_by_restore(seen, wanted).partition(|claim| copies::is_expendable(seen, claim));
+        let (expendable, others): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, wanted)
+            .partition(|claim| copies::is_expendable(observed, claim));
         let waiting = self.unless_down().or_else(|| self.unless_deleted_by_user(&others));
         waiting.unwrap_or_else(|| self.commit(snapshot, &expendable))
     }
 
-    fn commit(self, snapshot: &str, released: &[&Seen<ClaimFact>]) -> Recovery {
+    fn commit(self, snapshot: &str, released: &[&Object<ClaimFact>]) -> Recovery {
         let mut record = self.record.clone();
         (record.phase, record.snapshot) = (DataPhase::Replacing, Some(snapshot.to_owned()));
         record.released.extend(released.iter().map(|claim| claim.uid.clone()));
-        if let Some(stored) = self.seen.stored(snapshot) {
+        if let Some(stored) = self.observed.stored(snapshot) {
             record.prefix = stored.etcd_prefix.clone().unwrap_or(record.prefix);
             // A copy keeps an id of its own, or its retention would delete the Snapshots of the original.
-            if request::is_copy(self.seen, snapshot) {
+            if request::is_copy(self.observed, snapshot) {
                 record.copy_of = Some(stored.data_id.clone());
-            } else if !self.seen.recovery.has_twin {
+            } else if !self.observed.recovery.has_twin {
                 record.id.clone_from(&stored.data_id);
             }
         }
@@ -78,7 +81,7 @@ impl Rules<'_> {
     }
 
     pub(super) fn replacing(self) -> Recovery {
-        let Self { seen, wanted, record, target } = self;
+        let Self { observed, wanted, record, target } = self;
         let Some(snapshot) = target else {
             let message =
                 format!("ConfigMap {} names no Snapshot; restore one again", wanted.names.data_record());
@@ -87,9 +90,9 @@ impl Rules<'_> {
         if let Some(waiting) = self.unless_checked(snapshot).or_else(|| self.unless_down()) {
             return waiting;
         }
-        let restore = request::confirmation(seen, record.snapshot.as_deref().unwrap_or_default());
-        let is_released = |claim: &Seen<ClaimFact>| claim.deleting || record.released.contains(&claim.uid);
-        let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(seen, wanted)
+        let restore = request::confirmation(observed, record.snapshot.as_deref().unwrap_or_default());
+        let is_released = |claim: &Object<ClaimFact>| claim.deleting || record.released.contains(&claim.uid);
+        let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, wanted)
             .partition(|claim| claim.annotation(CREATED_FOR) == Some(&restore) && !is_released(claim));
         if record.snapshot.as_deref() != Some(snapshot) {
             return self.commit(snapshot, &new);
@@ -107,7 +110,7 @@ impl Rules<'_> {
         }
         let filling =
             Recovery::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
-        if !request::missing_keys(seen, wanted).is_empty() || rotation::lacks_restored_keys(seen) {
+        if !request::missing_keys(observed, wanted).is_empty() || rotation::lacks_restored_keys(observed) {
             return filling.with(DataStep::RestoreKeys(snapshot.to_owned()));
         }
         let Some(claim) = new.first() else { return filling.with(DataStep::CreateClaim(restore)) };
@@ -118,10 +121,11 @@ impl Rules<'_> {
                 ..record.serving()
             };
             // After a move the cluster goes on where it stopped.
-            if record.final_snapshot != record.snapshot || seen.spec.snapshot_to_restore() == target {
+            if record.final_snapshot != record.snapshot || observed.spec.snapshot_to_restore() == target {
                 (next.restores, next.restored) = (record.restores.saturating_add(1), record.snapshot.clone());
                 (next.has_old_tokens, next.moved_with) = (true, None);
-                next.copied_at = request::is_copy(seen, snapshot).then_some(seen.now).or(record.copied_at);
+                next.copied_at =
+                    request::is_copy(observed, snapshot).then_some(observed.now).or(record.copied_at);
             } else {
                 next.moved_with.clone_from(&record.snapshot);
             }
@@ -129,9 +133,9 @@ impl Rules<'_> {
         })
     }
 
-    fn unless_deleted_by_user(self, claims: &[&Seen<ClaimFact>]) -> Option<Recovery> {
+    fn unless_deleted_by_user(self, claims: &[&Object<ClaimFact>]) -> Option<Recovery> {
         claims.first()?;
-        let why = if copies::are_in_bucket(self.seen) {
+        let why = if copies::are_in_bucket(self.observed) {
             "PVCs from before this restore still exist, and cannot be reused; to continue,".to_owned()
         } else {
             format!(
@@ -140,12 +144,12 @@ impl Rules<'_> {
             )
         };
         let names: Vec<_> = claims.iter().map(|claim| &*claim.name).collect();
-        let (namespace, names) = (&self.seen.origin.namespace, names.join(" "));
-        let place = if self.seen.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
+        let (namespace, names) = (&self.observed.origin.namespace, names.join(" "));
+        let place = if self.observed.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message =
             format!("{why} save what you need and run{place}: kubectl delete pvc -n {namespace} {names}");
         // A PVC of a user may lack the labels by which PVCs are watched.
-        let timer = self.seen.now.checked_add(RETRY).ok();
+        let timer = self.observed.now.checked_add(RETRY).ok();
         let in_the_way =
             claims.iter().map(|it| AwaitedDeletion { name: it.name.clone(), uid: it.uid.clone() }).collect();
         Some(Recovery {
@@ -161,7 +165,7 @@ impl Rules<'_> {
         let suffix = format!("{}-{}", if fills { "restore" } else { "check" }, &inputs[..8]);
         let name = job_name(&self.wanted.names.control_plane(), &suffix);
         let running = |what: &str| Recovery::report(reason, format!("Snapshot {snapshot}: {what}"));
-        let job = self.seen.recovery.jobs.iter().find(|job| job.name == name);
+        let job = self.observed.recovery.jobs.iter().find(|job| job.name == name);
         let state = match job.map(|job| (&job.outcome, job.failed_since)) {
             None => running(&format!("Job {name} is being created")),
             Some((Outcome::Done(_), _)) => return None,
@@ -170,8 +174,8 @@ impl Rules<'_> {
             }
             Some((Outcome::Failed(failure), since)) => {
                 let failed = self.failure(snapshot, &failure.to_string());
-                let again = since.unwrap_or(self.seen.now).checked_add(RETRY * 2).ok();
-                if again <= Some(self.seen.now) {
+                let again = since.unwrap_or(self.observed.now).checked_add(RETRY * 2).ok();
+                if again <= Some(self.observed.now) {
                     return Some(failed);
                 }
                 Recovery { timer: again, ..failed }
@@ -187,7 +191,7 @@ impl Rules<'_> {
             reasons::REFUSED
         };
         // The Secrets of a Snapshot are not watched.
-        let timer = self.seen.now.checked_add(RETRY / 4).ok();
+        let timer = self.observed.now.checked_add(RETRY / 4).ok();
         Recovery {
             timer,
             ..Recovery::report(reason, format!("Snapshot {snapshot} cannot be restored: {why}"))

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::json;
 
-use crate::cluster::model::facts::{SecretFact, Seen, data_digest};
+use crate::cluster::model::facts::{Object, SecretFact, data_digest};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::secrets;
@@ -19,21 +19,21 @@ use crate::cluster::objects::secrets;
 const KEY: &str = "spec.json";
 
 /// The Secret with the record.
-pub fn record_of(seen: &Observed) -> Option<&Seen<SecretFact>> {
-    seen.secret(&seen.names().accepted_spec())
+pub fn record_of(observed: &Observed) -> Option<&Object<SecretFact>> {
+    observed.secret(&observed.names().accepted_spec())
 }
 
 /// Whether the current spec is the recorded one.
-pub fn is_recorded(seen: &Observed) -> bool {
-    record_of(seen).is_some_and(|record| record.fact.digest == digest(&seen.spec))
+pub fn is_recorded(observed: &Observed) -> bool {
+    record_of(observed).is_some_and(|record| record.fact.digest == digest(&observed.spec))
 }
 
 /// Whether pods exist for the recorded spec, and the user's has taken its place.
-pub fn is_changing(seen: &Observed) -> bool {
-    seen.control_plane.is_some()
-        && seen.followed.is_current()
-        && record_of(seen).is_some()
-        && !is_recorded(seen)
+pub fn is_changing(observed: &Observed) -> bool {
+    observed.control_plane.is_some()
+        && observed.followed.is_current()
+        && record_of(observed).is_some()
+        && !is_recorded(observed)
 }
 
 /// Digest of the data of a record of this spec.

@@ -7,27 +7,28 @@ use jiff::Timestamp;
 use takeover::hosted;
 
 use super::validation;
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::rules::from_go::recognition;
 use crate::cluster::rules::pods::surge;
 
 /// The spec without what Go has added, and its errors then. A spec with Go's manifests has never been valid for us, so a
 /// copy of one gets the same treatment, and no digest of our own clusters changes.
-pub fn without_go_additions(seen: &Observed) -> Option<(HostedControlPlaneSpec, Vec<ValidationError>)> {
-    let origin = &seen.origin;
+pub fn without_go_additions(observed: &Observed) -> Option<(HostedControlPlaneSpec, Vec<ValidationError>)> {
+    let origin = &observed.origin;
     if origin.go.is_none()
-        && !seen.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
+        && !observed.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
     {
         return None;
     }
-    let cluster_ips = || seen.services.iter().flat_map(|service| &service.fact.cluster_ips);
-    let mut spec = seen.spec.clone();
+    let cluster_ips = || observed.services.iter().flat_map(|service| &service.fact.cluster_ips);
+    let mut spec = observed.spec.clone();
     hosted::remove_sans(&mut spec, |san| cluster_ips().any(|ip| ip == san));
     let mut spec = hosted::without_additions(&spec, &origin.namespace, &origin.name);
-    let outside_spec = seen.errors.iter().filter(|error| !error.path.starts_with("spec.")).cloned().collect();
+    let outside_spec =
+        observed.errors.iter().filter(|error| !error.path.starts_with("spec.")).cloned().collect();
     let errors = ValidationError::merge(hosted::errors(&spec), outside_spec);
-    let members = (recognition::members(seen) | 1).min(MOST_MEMBERS);
+    let members = (recognition::members(observed) | 1).min(MOST_MEMBERS);
     if spec.backend() == Backend::Members && members > spec.etcd_replicas() {
         spec.storage.get_or_insert_default().etcd.get_or_insert_default().replicas.get_or_insert(members);
     }
@@ -36,20 +37,20 @@ pub fn without_go_additions(seen: &Observed) -> Option<(HostedControlPlaneSpec, 
 
 /// The recorded spec, in place of the one with these errors.
 pub fn last_valid(
-    seen: &Observed,
+    observed: &Observed,
     recorded: HostedControlPlaneSpec,
     errors: Vec<ValidationError>,
     retry: Option<Timestamp>,
 ) -> (HostedControlPlaneSpec, FollowedSpec) {
-    let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
-    let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
-    let has_other_source = seen.spec.kine_source() != recorded.kine_source();
+    let live = |set: &Option<Object<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
+    let (replicas, members) = (live(&observed.control_plane), live(&observed.etcd));
+    let has_other_source = observed.spec.kine_source() != recorded.kine_source();
     let followed = FollowedSpec::LastValid { errors, retry, has_other_source };
     // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
-    let recorded = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..recorded };
+    let recorded = HostedControlPlaneSpec { hibernate: observed.spec.hibernate, ..recorded };
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
     let (mut spec, wanted) = (recorded.clone(), recorded.etcd_replicas());
-    if replicas > recorded.effective_replicas() + i32::from(recorded.surges() || surge::checks(seen)) {
+    if replicas > recorded.effective_replicas() + i32::from(recorded.surges() || surge::checks(observed)) {
         spec.replicas = Some(replicas);
     }
     if recorded.backend() == Backend::Members && (members > wanted || spec.etcd_replicas() != wanted) {
@@ -58,7 +59,7 @@ pub fn last_valid(
         etcd.replicas = Some((members.max(wanted) | 1).min(MOST_MEMBERS));
     }
     // No user has written this spec, so it has not been validated yet.
-    let resized = Observed { spec, followed, ..seen.clone() };
+    let resized = Observed { spec, followed, ..observed.clone() };
     let is_valid = resized.spec.errors().is_empty() && validation::wanted(&resized).is_ok();
     (if is_valid { resized.spec } else { recorded }, resized.followed)
 }
@@ -85,10 +86,10 @@ pub fn with_address_of(
 }
 
 /// Follows the recorded address in place of the user's.
-pub fn hold_address(seen: &mut Observed, recorded: HostedControlPlaneSpec) {
-    let asked = inputs_of_address(&seen.spec);
-    seen.spec = with_address_of(&seen.spec, recorded);
-    seen.holds_address = asked != inputs_of_address(&seen.spec);
+pub fn hold_address(observed: &mut Observed, recorded: HostedControlPlaneSpec) {
+    let asked = inputs_of_address(&observed.spec);
+    observed.spec = with_address_of(&observed.spec, recorded);
+    observed.holds_address = asked != inputs_of_address(&observed.spec);
 }
 
 fn inputs_of_address(spec: &HostedControlPlaneSpec) -> serde_json::Value {

@@ -15,11 +15,12 @@ use crate::cluster::objects::{config, inputs, routes};
 use crate::cluster::rules::storage::volumes;
 
 /// The objects with fields that come from the spec, after the changes of the user.
-pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
+pub fn objects(observed: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
     with_address(wanted, |discovered| config::config(wanted, discovered, None))?;
     let set = |part, target, replicas| {
-        let mut set = volumes::stateful_set(seen, wanted, part, replicas, &as_new(template(wanted, target)));
-        let live = seen.sets().find(|live| Some(&live.name) == set.metadata.name.as_ref());
+        let mut set =
+            volumes::stateful_set(observed, wanted, part, replicas, &as_new(template(wanted, target)));
+        let live = observed.sets().find(|live| Some(&live.name) == set.metadata.name.as_ref());
         if live.and_then(|live| live.fact.go.as_ref()).is_some_and(|go| go.rolls_itself) {
             // Ours is refused until the conversion has begun.
             set.data["spec"]["updateStrategy"]["type"] = "RollingUpdate".into();
@@ -29,23 +30,23 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
     let build = |part: Part| with_address(wanted, |discovered| part.build(wanted, Some(discovered)));
     let parts = inventory::needed(wanted).filter_map(|Item { part, .. }| match part {
         Part::ControlPlane => set(part, customise::CONTROL_PLANE, wanted.spec.effective_replicas()),
-        Part::Etcd => set(part, customise::ETCD, seen.etcd.as_ref().map_or(1, |set| set.fact.replicas)),
+        Part::Etcd => set(part, customise::ETCD, observed.etcd.as_ref().map_or(1, |set| set.fact.replicas)),
         Part::Service | Part::Policy => build(part),
         // Of the others only patches can be wrong.
         _ => build(part).filter(|object| customise::sources(wanted, object).is_some()),
     });
-    let routes = routes::wanted_routes(wanted, &seen.routes, true);
+    let routes = routes::wanted_routes(wanted, &observed.routes, true);
     let all = parts.chain(routes.iter().map(|route| route.object(wanted)));
     all.map(|object| customise::apply(wanted, object)).collect()
 }
 
 /// Whether this is a StatefulSet whose running pods the spec would replace.
-pub fn replaces_pods(seen: &Observed, wanted: &Wanted<'_>, object: &DynamicObject) -> bool {
+pub fn replaces_pods(observed: &Observed, wanted: &Wanted<'_>, object: &DynamicObject) -> bool {
     let (set, pods, inputs) = match customise::target(object) {
         Some(customise::CONTROL_PLANE) => {
-            (&seen.control_plane, &seen.pods, inputs::control_plane(wanted, seen.source.digest()))
+            (&observed.control_plane, &observed.pods, inputs::control_plane(wanted, observed.source.digest()))
         }
-        Some(customise::ETCD) => (&seen.etcd, &seen.etcd_pods, inputs::etcd(wanted)),
+        Some(customise::ETCD) => (&observed.etcd, &observed.etcd_pods, inputs::etcd(wanted)),
         _ => return false,
     };
     !pods.is_empty() && set.as_ref().is_some_and(|set| set.annotation(INPUTS) != Some(&inputs))
@@ -68,22 +69,22 @@ pub fn pod_of(set: &DynamicObject) -> Option<DynamicObject> {
 
 /// Whether the refusal of such a pod would outlast the pod that it replaces, which a quota still counts. An overdrawn quota
 /// would not even admit that one again, but asking for less is a way out of it.
-pub fn is_lasting(seen: &Observed, wanted: &Wanted<'_>, set: &DynamicObject, refusal: &str) -> bool {
+pub fn is_lasting(observed: &Observed, wanted: &Wanted<'_>, set: &DynamicObject, refusal: &str) -> bool {
     let Some(shortage) = Shortage::parse(refusal) else { return true };
     let spec = &set.data["spec"];
-    let fits = seen.sets().filter(|live| Some(&live.name) == set.metadata.name.as_ref()).any(|live| {
+    let fits = observed.sets().filter(|live| Some(&live.name) == set.metadata.name.as_ref()).any(|live| {
         spec["replicas"].as_i64() < Some(live.fact.replicas.into())
             || shortage.admits_change(&live.fact.template(), &spec["template"])
     });
-    replaces_pods(seen, wanted, set) && (shortage.is_hopeless() || !fits)
+    replaces_pods(observed, wanted, set) && (shortage.is_hopeless() || !fits)
 }
 
 /// What users should know about changes that are applied without an error: that they have no effect.
-pub fn remarks(seen: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
+pub fn remarks(observed: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
     if !wanted.spec.is_customised() {
         return Vec::new();
     }
-    let all = objects(seen, wanted).unwrap_or_default();
+    let all = objects(observed, wanted).unwrap_or_default();
     let mut remarks = Vec::new();
     for (index, patch) in wanted.spec.patches.iter().enumerate() {
         let target = (&*patch.target.kind, &*patch.target.component);

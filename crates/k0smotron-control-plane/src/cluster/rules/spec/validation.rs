@@ -16,31 +16,33 @@ use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::{database_in_pod, lists, marks, volumes};
 
 /// All errors of the spec.
-pub fn errors(seen: &Observed) -> Vec<ValidationError> {
-    let own = match wanted(seen) {
+pub fn errors(observed: &Observed) -> Vec<ValidationError> {
+    let own = match wanted(observed) {
         Ok(wanted) => {
             let mut errors =
                 wanted.spec.check_config(&wanted.config, &wanted.version, ConfigStage::Complete).errors;
-            let is_customised = seen.spec.is_customised() && seen.errors.is_empty();
+            let is_customised = observed.spec.is_customised() && observed.errors.is_empty();
             let patched = if is_customised { check_patched(&wanted) } else { None };
             if matches!(patched, Some(Ok(()))) {
                 // Other parts also reach the workload cluster, unpatched.
                 errors.retain(|error| !error.path.starts_with("spec.k0sConfig.spec.api."));
             }
             if is_customised && errors.is_empty() {
-                errors.extend(preview::objects(seen, &wanted).err().or_else(|| patched?.err()));
+                errors.extend(preview::objects(observed, &wanted).err().or_else(|| patched?.err()));
             }
-            errors.extend(switch::errors(seen, &wanted));
+            errors.extend(switch::errors(observed, &wanted));
             errors
         }
         Err(errors) => errors,
     };
-    let mut errors = ValidationError::merge(seen.errors.clone(), own);
-    errors.extend(rotation::error(seen));
-    errors.extend(lists::error(seen));
+    let mut errors = ValidationError::merge(observed.errors.clone(), own);
+    errors.extend(rotation::error(observed));
+    errors.extend(lists::error(observed));
     // A cluster that exists has its database elsewhere, and must go on with it.
-    errors.extend(seen.spec.ignored_data_source().filter(|_| seen.is_new() && seen.sets().next().is_none()));
-    errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
+    errors.extend(
+        observed.spec.ignored_data_source().filter(|_| observed.is_new() && observed.sets().next().is_none()),
+    );
+    errors.extend(observed.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
     errors
 }
 
@@ -68,33 +70,33 @@ pub fn warnings(wanted: &Wanted<'_>) -> Vec<ValidationError> {
 }
 
 /// The desired state, or the errors that only this controller can find.
-pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
-    let image = seen.control_plane.as_ref().and_then(|set| rollback::proven_image(seen, set));
-    let etcd_image = seen.etcd.as_ref().and_then(|set| rollback::proven_image(seen, set));
+pub fn wanted(observed: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
+    let image = observed.control_plane.as_ref().and_then(|set| rollback::proven_image(observed, set));
+    let etcd_image = observed.etcd.as_ref().and_then(|set| rollback::proven_image(observed, set));
     let running = Running {
         image: image.as_deref(),
         etcd_image: etcd_image.as_deref(),
-        version: seen.status.version.as_deref().or_else(|| seen.version_of_data()),
-        source_in_pod: seen.storage().is_in_pod(),
-        is_new: !seen.has_run(),
+        version: observed.status.version.as_deref().or_else(|| observed.version_of_data()),
+        source_in_pod: observed.storage().is_in_pod(),
+        is_new: !observed.has_run(),
     };
-    let mut origin = seen.origin.clone();
+    let mut origin = observed.origin.clone();
     origin
         .annotations
-        .extend(seen.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
-    let mut wanted = Wanted::of(origin, &seen.spec, &running, &seen.operator)?;
-    wanted.keys = seen.keyring().map(pki::KeyringFact::stamp);
-    wanted.mark_id = marks::id(seen);
-    let mut errors = changed_network(seen, &wanted).unwrap_or_default();
-    errors.extend(volumes::replaced(seen, &wanted));
-    errors.extend(database_in_pod::changed_mount(seen, &wanted));
+        .extend(observed.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
+    let mut wanted = Wanted::of(origin, &observed.spec, &running, &observed.operator)?;
+    wanted.keys = observed.keyring().map(pki::KeyringFact::stamp);
+    wanted.mark_id = marks::id(observed);
+    let mut errors = changed_network(observed, &wanted).unwrap_or_default();
+    errors.extend(volumes::replaced(observed, &wanted));
+    errors.extend(database_in_pod::changed_mount(observed, &wanted));
     if errors.is_empty() { Ok(wanted) } else { Err(errors) }
 }
 
 /// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the stored
 /// StatefulSet has no record of the network.
-fn changed_network(seen: &Observed, wanted: &Wanted<'_>) -> Option<Vec<ValidationError>> {
-    let network: Value = serde_json::from_str(seen.control_plane.as_ref()?.annotation(NETWORK)?).ok()?;
+fn changed_network(observed: &Observed, wanted: &Wanted<'_>) -> Option<Vec<ValidationError>> {
+    let network: Value = serde_json::from_str(observed.control_plane.as_ref()?.annotation(NETWORK)?).ok()?;
     let made_with = k0s::ClusterConfig::from_user(Some(&json!({"spec": {"network": network}}))).ok()?;
     Some(k0s::changes_refused(&made_with, &wanted.config).into_iter().map(config_error).collect())
 }

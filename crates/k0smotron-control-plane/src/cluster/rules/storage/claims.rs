@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
@@ -14,12 +14,12 @@ use crate::cluster::rules::recovery::copies;
 
 /// The PVCs of one StatefulSet that come from the claim template of this name.
 pub fn claims_of<'a>(
-    seen: &'a Observed,
+    observed: &'a Observed,
     template: &str,
     set: &str,
-) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
     let prefix = format!("{template}-{set}-");
-    seen.claims.iter().filter(move |claim| {
+    observed.claims.iter().filter(move |claim| {
         claim
             .name
             .strip_prefix(&prefix)
@@ -28,41 +28,48 @@ pub fn claims_of<'a>(
 }
 
 fn of_control_plane<'a>(
-    seen: &'a Observed,
+    observed: &'a Observed,
     wanted: &Wanted<'_>,
-) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
     let set = wanted.names.control_plane();
-    let of_nats = wanted.runs_nats().then(|| claims_of(seen, nats::CLAIM, &set));
-    claims_of(seen, &wanted.data_name, &set).chain(of_nats.into_iter().flatten())
+    let of_nats = wanted.runs_nats().then(|| claims_of(observed, nats::CLAIM, &set));
+    claims_of(observed, &wanted.data_name, &set).chain(of_nats.into_iter().flatten())
 }
 
 /// Whether pods of this cluster have used any PVC, so that it must have had its CAs. PVCs of a former cluster that the
 /// user wants to use again come without those. A PVC without the label was created a moment ago.
-pub fn any_used(seen: &Observed) -> bool {
-    let used = |claim: &Seen<ClaimFact>| {
-        claim.labels.get(CLUSTER_UID).map_or(seen.control_plane.is_some(), |uid| *uid == seen.origin.uid)
+pub fn any_used(observed: &Observed) -> bool {
+    let used = |claim: &Object<ClaimFact>| {
+        claim
+            .labels
+            .get(CLUSTER_UID)
+            .map_or(observed.control_plane.is_some(), |uid| *uid == observed.origin.uid)
     };
-    seen.claims.iter().any(used)
+    observed.claims.iter().any(used)
 }
 
-fn are_reused(seen: &Observed) -> bool {
-    seen.origin.reuses_volumes()
+fn are_reused(observed: &Observed) -> bool {
+    observed.origin.reuses_volumes()
 }
 
 /// Whether a cluster that has not run would start on existing data. Other PVCs with its labels are copies, which it does
 /// not mount, or keep it from starting.
-pub fn bring_a_database(seen: &Observed) -> bool {
-    let set = if seen.storage().runs_etcd() { seen.names().etcd() } else { seen.names().control_plane() };
-    let mut with_data = seen.claims.iter().filter(|it| it.stem().ends_with(&set) && !is_unused(it));
-    with_data.any(|it| are_reused(seen) || owners::is_restored(seen, it))
+pub fn bring_a_database(observed: &Observed) -> bool {
+    let set = if observed.storage().runs_etcd() {
+        observed.names().etcd()
+    } else {
+        observed.names().control_plane()
+    };
+    let mut with_data = observed.claims.iter().filter(|it| it.stem().ends_with(&set) && !is_unused(it));
+    with_data.any(|it| are_reused(observed) || owners::is_restored(observed, it))
 }
 
 /// Whether the StatefulSet of etcd has created this PVC for a cluster that is to start on kept ones, and has no mark of having
 /// served. A pod may be Ready before the members are first recorded, but the mark comes with that record.
-pub fn is_blank(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
-    let since = seen.etcd.as_ref().and_then(|set| set.created);
-    are_reused(seen)
-        && seen.origin.served().is_none()
+pub fn is_blank(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+    let since = observed.etcd.as_ref().and_then(|set| set.created);
+    are_reused(observed)
+        && observed.origin.served().is_none()
         && !claim.fact.is_prefilled
         && since.is_some()
         && claim.created >= since
@@ -70,31 +77,33 @@ pub fn is_blank(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
 
 /// The PVCs that must go before a restore: the cluster's own, and any that a restored replica would mount.
 pub fn replaced_by_restore<'a>(
-    seen: &'a Observed,
+    observed: &'a Observed,
     wanted: &Wanted<'_>,
-) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
     let replicas = if wanted.runs_etcd() { wanted.spec.etcd_replicas() } else { 1 };
-    with_data(seen).filter(move |it| {
-        ordinal(&it.name) < Some(replicas) || seen.origin.has_labelled(it) || owners::is_restored(seen, it)
+    with_data(observed).filter(move |it| {
+        ordinal(&it.name) < Some(replicas)
+            || observed.origin.has_labelled(it)
+            || owners::is_restored(observed, it)
     })
 }
 
 /// Whether only its name ties a PVC to this StatefulSet: no replica mounts it, and neither a uid nor the user says that its
 /// data is this cluster's (H-36).
-pub fn is_stranger(seen: &Observed, set: &Seen<SetFact>, claim: &Seen<ClaimFact>) -> bool {
+pub fn is_stranger(observed: &Observed, set: &Object<SetFact>, claim: &Object<ClaimFact>) -> bool {
     let is_known = if claim.labels.contains_key(CLUSTER_UID) {
-        seen.origin.has_labelled(claim) || owners::is_restored(seen, claim)
+        observed.origin.has_labelled(claim) || owners::is_restored(observed, claim)
     } else {
         // The Go implementation labels none.
-        seen.origin.go.is_some() || (is_unused(claim) && !claim.fact.is_prefilled)
+        observed.origin.go.is_some() || (is_unused(claim) && !claim.fact.is_prefilled)
     };
-    !is_known && !are_reused(seen) && ordinal(&claim.name) >= Some(set.fact.replicas)
+    !is_known && !are_reused(observed) && ordinal(&claim.name) >= Some(set.fact.replicas)
 }
 
 /// Why this pod of etcd cannot become a member, if it would mount such a PVC.
-pub fn stranger_in_the_way(seen: &Observed, pod: &str) -> Option<String> {
-    let claim @ Seen { name, .. } = seen.etcd_claim(pod)?;
-    is_stranger(seen, seen.etcd.as_ref()?, claim).then(|| {
+pub fn stranger_in_the_way(observed: &Observed, pod: &str) -> Option<String> {
+    let claim @ Object { name, .. } = observed.etcd_claim(pod)?;
+    is_stranger(observed, observed.etcd.as_ref()?, claim).then(|| {
         format!(
             "{pod} cannot join etcd, because PVC {name} holds data that does not belong to this cluster; \
              save what you need, and delete the PVC"
@@ -104,76 +113,79 @@ pub fn stranger_in_the_way(seen: &Observed, pod: &str) -> Option<String> {
 
 /// PVCs that a deleted cluster of this name left behind (H-36). One that never had a volume has no data. It may belong
 /// to this cluster, if its StatefulSet was deleted before the PVC got its label.
-pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
-    if are_reused(seen) || copies::are_in_bucket(seen) {
+pub fn former_claims<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
+    if are_reused(observed) || copies::are_in_bucket(observed) {
         return Vec::new();
     }
-    let former = |claim: &&Seen<ClaimFact>| {
-        !seen.origin.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(seen, claim)
+    let former = |claim: &&Object<ClaimFact>| {
+        !observed.origin.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(observed, claim)
     };
-    let of_etcd = claims_of(seen, "etcd-data", &wanted.names.etcd()).filter(|_| seen.etcd.is_none());
-    let without_set = of_control_plane(seen, wanted).filter(|_| seen.control_plane.is_none()).chain(of_etcd);
+    let of_etcd = claims_of(observed, "etcd-data", &wanted.names.etcd()).filter(|_| observed.etcd.is_none());
+    let without_set =
+        of_control_plane(observed, wanted).filter(|_| observed.control_plane.is_none()).chain(of_etcd);
     without_set.filter(former).map(|claim| claim.name.as_str()).collect()
 }
 
 /// The number of PVCs that NATS has left, if a new cluster would use them with another number of replicas. NATS deletes
 /// streams that its cluster does not know.
-pub fn other_size_of_nats(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
-    let claims = claims_of(seen, nats::CLAIM, &wanted.names.control_plane());
-    let former = count(claims.filter(|claim| !seen.origin.has_labelled(claim)).count());
-    (wanted.runs_nats() && !seen.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
+pub fn other_size_of_nats(observed: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
+    let claims = claims_of(observed, nats::CLAIM, &wanted.names.control_plane());
+    let former = count(claims.filter(|claim| !observed.origin.has_labelled(claim)).count());
+    (wanted.runs_nats() && !observed.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
         .then_some(former)
 }
 
 /// PVCs that must get the label by which a later cluster of this name knows that they are not its own. They get it when
 /// they have a volume: until then the scheduler writes to them, and another write in between would delay their pod by
 /// seconds.
-pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<ClaimFact>> {
-    let mut claims: Vec<&Seen<ClaimFact>> = Vec::new();
-    if copies::are_in_bucket(seen) {
+pub fn unlabelled<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Object<ClaimFact>> {
+    let mut claims: Vec<&Object<ClaimFact>> = Vec::new();
+    if copies::are_in_bucket(observed) {
         return claims;
     }
-    if let Some(set) = &seen.control_plane {
-        claims.extend(of_control_plane(seen, wanted).filter(|it| !is_stranger(seen, set, it)));
+    if let Some(set) = &observed.control_plane {
+        claims.extend(of_control_plane(observed, wanted).filter(|it| !is_stranger(observed, set, it)));
     }
-    if let Some(set) = &seen.etcd {
-        claims.extend(claims_of(seen, "etcd-data", &set.name).filter(|it| !is_stranger(seen, set, it)));
+    if let Some(set) = &observed.etcd {
+        claims
+            .extend(claims_of(observed, "etcd-data", &set.name).filter(|it| !is_stranger(observed, set, it)));
     }
-    let has_volume = |claim: &Seen<ClaimFact>| {
-        let mut pods = seen.pods.iter().chain(&seen.etcd_pods);
+    let has_volume = |claim: &Object<ClaimFact>| {
+        let mut pods = observed.pods.iter().chain(&observed.etcd_pods);
         claim.fact.phase != "Pending"
             || pods
                 .any(|pod| pod.fact.ready_since.is_some() && claim.name.ends_with(&format!("-{}", pod.name)))
     };
-    claims.retain(|claim| !claim.deleting && !seen.origin.has_labelled(claim) && has_volume(claim));
+    claims.retain(|claim| !claim.deleting && !observed.origin.has_labelled(claim) && has_volume(claim));
     claims
 }
 
 /// The labels that the cluster passes on to its PVCs. They are written to the PVCs themselves, because selectors and claim
 /// templates cannot change (H-147). The StatefulSet has given them those of its selector.
-pub fn labels(seen: &Observed) -> BTreeMap<String, String> {
-    let mut labels = seen.origin.labels(Component::ControlPlane);
+pub fn labels(observed: &Observed) -> BTreeMap<String, String> {
+    let mut labels = observed.origin.labels(Component::ControlPlane);
     // A PVC has no owner, so Argo CD would prune it for any label by which a site tracks its objects.
     labels.retain(|key, _| [cluster_api::names::LABEL_CLUSTER_NAME, CLUSTER_UID].contains(&&**key));
     labels
 }
 
 /// The cluster's PVCs that lack one of those labels, or have another value.
-pub fn with_outdated_labels(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let wanted = labels(seen);
-    let own = seen.claims.iter().filter(|claim| !claim.deleting && seen.origin.has_labelled(*claim));
+pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+    let wanted = labels(observed);
+    let own = observed.claims.iter().filter(|claim| !claim.deleting && observed.origin.has_labelled(*claim));
     own.filter(move |claim| wanted.iter().any(|(key, value)| claim.labels.get(key) != Some(value)))
 }
 
 /// The PVCs that would look like strangers once etcd has only so many pods, such as the empty substitute of a lost one.
-pub fn left_behind(seen: &Observed, replicas: i32) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let leaving = Some(replicas)..seen.etcd.as_ref().map(|set| set.fact.replicas);
-    with_data(seen)
-        .filter(move |it| leaving.contains(&it.ordinal()) && !it.deleting && !seen.origin.has_labelled(it))
+pub fn left_behind(observed: &Observed, replicas: i32) -> impl Iterator<Item = &Object<ClaimFact>> {
+    let leaving = Some(replicas)..observed.etcd.as_ref().map(|set| set.fact.replicas);
+    with_data(observed).filter(move |it| {
+        leaving.contains(&it.ordinal()) && !it.deleting && !observed.origin.has_labelled(it)
+    })
 }
 
 /// Whether a PVC has never had a volume.
-pub fn is_unused(claim: &Seen<ClaimFact>) -> bool {
+pub fn is_unused(claim: &Object<ClaimFact>) -> bool {
     claim.fact.phase == "Pending" && claim.fact.volume.is_empty()
 }
 
@@ -187,10 +199,10 @@ fn of_database(storage: Storage<'_>, names: &Names, data_name: &str) -> (String,
 }
 
 /// Those PVCs.
-pub fn with_data(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let names = seen.names();
-    let (template, set) = of_database(seen.storage(), &names, &data_name(&seen.spec, &names));
-    claims_of(seen, &template, &set)
+pub fn with_data(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+    let names = observed.names();
+    let (template, set) = of_database(observed.storage(), &names, &data_name(&observed.spec, &names));
+    claims_of(observed, &template, &set)
 }
 
 /// The name of the first one.

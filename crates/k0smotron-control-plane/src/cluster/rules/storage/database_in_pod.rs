@@ -16,32 +16,35 @@ use crate::cluster::objects::nats;
 
 /// Whether the only replica must stay alone, because its data source is not known to name a server. The schema cannot
 /// refuse more replicas, because the data source may be in a Secret.
-pub fn forbids_second_pod(seen: &Observed) -> bool {
-    !seen.storage().allows_second_pod()
-        && seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 1)
+pub fn forbids_second_pod(observed: &Observed) -> bool {
+    !observed.storage().allows_second_pod()
+        && observed.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 1)
 }
 
 /// Whether a mount of the user has sqlite, and not the data volume. Patches show only in the StatefulSet.
-pub fn is_on_another_volume(seen: &Observed) -> bool {
+pub fn is_on_another_volume(observed: &Observed) -> bool {
     let covers = |path: &str| Path::new(path).starts_with(SQLITE_DATA);
-    let set = seen.control_plane.as_ref().map(|set| &set.fact);
+    let set = observed.control_plane.as_ref().map(|set| &set.fact);
     let set = set.filter(|set| set.template.contains(&format!("\"{SQLITE_DATA}")));
-    seen.storage().is_in_pod()
-        && (seen.spec.mounts.iter().any(|mount| covers(&mount.path))
+    observed.storage().is_in_pod()
+        && (observed.spec.mounts.iter().any(|mount| covers(&mount.path))
             || set.is_some_and(|set| mounts(&set.template()["spec"]).any(|(path, _)| covers(path))))
 }
 
 /// Whether a new cluster has a data source that names no server, and has not asked for an emptyDir.
-pub fn must_be_on_a_volume(seen: &Observed) -> bool {
-    let storage = seen.storage();
-    storage.is_in_pod() && storage.has_data_source() && storage.location() != Location::Pod && seen.is_new()
+pub fn must_be_on_a_volume(observed: &Observed) -> bool {
+    let storage = observed.storage();
+    storage.is_in_pod()
+        && storage.has_data_source()
+        && storage.location() != Location::Pod
+        && observed.is_new()
 }
 
 /// An error if such a data source keeps the database on none of the pod's volumes (H-158).
-pub fn outside_the_volumes(seen: &Observed, source: &str) -> Option<ValidationError> {
+pub fn outside_the_volumes(observed: &Observed, source: &str) -> Option<ValidationError> {
     let config = json!({"spec": {"storage": {"type": "kine", "kine": {"dataSource": source.trim()}}}});
     let place = k0s::misplaced_database(&ClusterConfig::from_user(Some(&config)).ok()?, DATA_DIR)?.place;
-    let mut folders = seen.spec.mounts.iter().map(|mount| &*mount.path).chain([DATA_DIR]);
+    let mut folders = observed.spec.mounts.iter().map(|mount| &*mount.path).chain([DATA_DIR]);
     // kine runs in the data directory.
     let is_kept = folders.any(|folder| Path::new(DATA_DIR).join(&place).starts_with(folder));
     let remedy = format!(
@@ -52,15 +55,15 @@ pub fn outside_the_volumes(seen: &Observed, source: &str) -> Option<ValidationEr
 }
 
 /// An error if a new mount would cover the database, or if the one in which it was created would change.
-pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
+pub fn changed_mount(observed: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
     let database =
         if wanted.runs_nats() { nats::DATA } else { wanted.storage.is_in_pod().then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
-    if !seen.followed.is_current() || !seen.has_served() {
+    if !observed.followed.is_current() || !observed.has_served() {
         return None;
     }
     // Few clusters have such a mount, so the others are spared decoding their template in each reconcile.
-    let set = &seen.control_plane.as_ref()?.fact;
+    let set = &observed.control_plane.as_ref()?.fact;
     let last_part = &database[database.rfind('/')?..];
     let template = if set.template.contains(last_part) { set.template() } else { Value::Null };
     let live = below(database, mounts(&template["spec"]));

@@ -4,50 +4,50 @@ use k0s::quorum;
 
 use super::claims;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::script;
 
 pub struct Deleted<'a> {
-    seen: &'a Observed,
-    pub in_use: Vec<(&'a Seen<ClaimFact>, &'a Seen<PodFact>)>,
+    observed: &'a Observed,
+    pub in_use: Vec<(&'a Object<ClaimFact>, &'a Object<PodFact>)>,
     /// The other PVCs are too few for a quorum.
     pub are_needed: bool,
 }
 
 /// The deleted PVCs, if the database cannot spare them.
-pub fn needed(seen: &Observed) -> Option<Deleted<'_>> {
-    of(seen).filter(|deleted| deleted.are_needed)
+pub fn needed(observed: &Observed) -> Option<Deleted<'_>> {
+    of(observed).filter(|deleted| deleted.are_needed)
 }
 
 /// Whether a deleted PVC would end with this pod.
-pub fn ends_with(seen: &Observed, pod: &str) -> bool {
-    claims::with_data(seen).any(|claim| claim.deleting && claim.name.ends_with(pod))
+pub fn ends_with(observed: &Observed, pod: &str) -> bool {
+    claims::with_data(observed).any(|claim| claim.deleting && claim.name.ends_with(pod))
 }
 
 /// The deleted PVCs, unless a final Snapshot has their data.
-pub fn of(seen: &Observed) -> Option<Deleted<'_>> {
-    let is_saved = seen.data_phase() == DataPhase::Stopped && seen.saved_as().is_some();
+pub fn of(observed: &Observed) -> Option<Deleted<'_>> {
+    let is_saved = observed.data_phase() == DataPhase::Stopped && observed.saved_as().is_some();
     if is_saved
-        || seen.storage().location() != Location::Claims
-        || seen.claims.iter().all(|claim| !claim.deleting)
+        || observed.storage().location() != Location::Claims
+        || observed.claims.iter().all(|claim| !claim.deleting)
     {
         return None;
     }
-    let (set, pods) = if seen.storage().runs_etcd() {
-        (&seen.etcd, &seen.etcd_pods)
+    let (set, pods) = if observed.storage().runs_etcd() {
+        (&observed.etcd, &observed.etcd_pods)
     } else {
-        (&seen.control_plane, &seen.pods)
+        (&observed.control_plane, &observed.pods)
     };
-    let record = seen.etcd_record();
+    let record = observed.etcd_record();
     // Each pod with the uid of its PVC, as far as that is recorded.
     let voters: Vec<(&str, &str)> = match &record {
         Some(record) => record.members.iter().map(|it| (&*it.name, &*it.claim)).collect(),
         None => pods.iter().map(|pod| (&*pod.name, "")).collect(),
     };
     let claim_of = |(pod, uid): (&str, &str)| {
-        claims::with_data(seen)
+        claims::with_data(observed)
             .find(|it| it.name.ends_with(pod) && (uid.is_empty() || it.uid == uid) && it.fact.phase != "Lost")
     };
     let (deleted, durable): (Vec<_>, Vec<_>) =
@@ -57,11 +57,12 @@ pub fn of(seen: &Observed) -> Option<Deleted<'_>> {
         let pod = pods
             .iter()
             .find(|pod| claim.name.ends_with(&pod.name) && !pod.deleting && pod.ordinal() < Some(end))?;
-        let has_data = seen.has_served() && seen.origin.has_labelled(claim) && !script::found_no_data(pod);
+        let has_data =
+            observed.has_served() && observed.origin.has_labelled(claim) && !script::found_no_data(pod);
         (has_data || pod.fact.ready_since.or(pod.fact.unready_since).is_some()).then_some((claim, pod))
     });
     let are_needed = durable.len() < quorum(voters.len());
-    Some(Deleted { seen, in_use: in_use.collect(), are_needed }).filter(|it| !it.in_use.is_empty())
+    Some(Deleted { observed, in_use: in_use.collect(), are_needed }).filter(|it| !it.in_use.is_empty())
 }
 
 impl Deleted<'_> {
@@ -69,9 +70,10 @@ impl Deleted<'_> {
     pub fn message(&self) -> String {
         let names = self.in_use.iter().map(|(claim, _)| &*claim.name).collect::<Vec<_>>().join(", ");
         if !self.are_needed {
-            let is_down =
-                |pod: &&Seen<PodFact>| pod.fact.ready_since.is_none() && !ends_with(self.seen, &pod.name);
-            let down = self.seen.etcd_pods.iter().find(is_down);
+            let is_down = |pod: &&Object<PodFact>| {
+                pod.fact.ready_since.is_none() && !ends_with(self.observed, &pod.name)
+            };
+            let down = self.observed.etcd_pods.iter().find(is_down);
             let next = down.map_or_else(
                 || self.command(),
                 |pod| format!("do not delete any pod until {} is Ready", pod.name),
@@ -82,8 +84,8 @@ impl Deleted<'_> {
             );
         }
         // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
-        let can_save = self.seen.storage().runs_etcd() && self.seen.spec.backup.is_some();
-        let next = if self.seen.etcd_pods.len() > 2 {
+        let can_save = self.observed.storage().runs_etcd() && self.observed.spec.backup.is_some();
+        let next = if self.observed.etcd_pods.len() > 2 {
             "delete their pods one at a time, each only while EtcdHealthy is True"
         } else {
             "delete their pods, and bind new PVCs to these volumes"
@@ -99,6 +101,6 @@ impl Deleted<'_> {
     /// The command that gives up their data.
     pub fn command(&self) -> String {
         let pods: Vec<_> = self.in_use.iter().map(|(_, pod)| &*pod.name).collect();
-        format!("kubectl delete pod -n {} {}", self.seen.origin.namespace, pods.join(" "))
+        format!("kubectl delete pod -n {} {}", self.observed.origin.namespace, pods.join(" "))
     }
 }

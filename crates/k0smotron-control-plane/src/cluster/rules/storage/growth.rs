@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::claims::claims_of;
 use super::self_growth;
 use super::volumes::{Size, sizes};
-use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{differ, is_less};
 use crate::cluster::model::wanted::Wanted;
@@ -30,7 +30,7 @@ pub struct Growth<'a> {
     /// The size.
     pub size: Size<'a>,
     /// The PVCs whose volumes are smaller.
-    small: Vec<&'a Seen<ClaimFact>>,
+    small: Vec<&'a Object<ClaimFact>>,
     /// How long the kubelet gets before a pod restarts; `None` while no pod restarts for this growth.
     patience: Option<SignedDuration>,
 }
@@ -49,10 +49,10 @@ pub enum Stage {
 }
 
 /// The growths of a cluster, that of etcd first.
-pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
+pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
     let growth = |size: Size<'a>| {
         // The size of a PVC cannot change before it is bound. If its volume is too small then, it grows too.
-        let too_small = |claim: &&Seen<ClaimFact>| {
+        let too_small = |claim: &&Object<ClaimFact>| {
             // The file system of a former replica grows when a pod mounts it again.
             let unused = claim.ordinal().is_some_and(|ordinal| ordinal >= size.set.fact.replicas);
             let has = if unused && claim.fact.file_system_pending.is_some() {
@@ -62,19 +62,19 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
             };
             claim.fact.phase == "Bound" && !claim.deleting && is_less(has, &size.wanted)
         };
-        let small: Vec<_> = claims_of(seen, &size.template, &size.set.name).filter(too_small).collect();
+        let small: Vec<_> = claims_of(observed, &size.template, &size.set.name).filter(too_small).collect();
         // Members restart for their quota anyway, and may be full before the kubelet has had its time.
         // One that is not Ready would restart without regard to the others.
         let hurries = size.set.name == wanted.names.etcd()
-            && self_growth::is_pressing(seen)
-            && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
+            && self_growth::is_pressing(observed)
+            && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
         let patience = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
-        let patience = (!self_growth::can_wait(seen, &size)).then_some(patience);
+        let patience = (!self_growth::can_wait(observed, &size)).then_some(patience);
         (!small.is_empty() || size.differs()).then_some(Growth { size, small, patience })
     };
-    let mut all: Vec<_> = sizes(seen, wanted)
+    let mut all: Vec<_> = sizes(observed, wanted)
         .into_iter()
-        .filter(|size| !size.shrinks(seen) && !go_template::is_in(size.set))
+        .filter(|size| !size.shrinks(observed) && !go_template::is_in(size.set))
         .filter_map(growth)
         .collect();
     // The successor of a StatefulSet gets the sizes of all its volumes, and one that no provider has could not be corrected then.
@@ -90,16 +90,16 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
 
 impl<'a> Growth<'a> {
     /// The StatefulSet.
-    pub fn set(&self) -> &'a Seen<SetFact> {
+    pub fn set(&self) -> &'a Object<SetFact> {
         self.size.set
     }
 
     /// The PVCs that must ask for the size. One may ask for more, which the provider could not give.
-    pub fn to_request(&self) -> Vec<&'a Seen<ClaimFact>> {
+    pub fn to_request(&self) -> Vec<&'a Object<ClaimFact>> {
         self.small.iter().copied().filter(|claim| !self.is_requested(claim)).collect()
     }
 
-    fn is_requested(&self, claim: &Seen<ClaimFact>) -> bool {
+    fn is_requested(&self, claim: &Object<ClaimFact>) -> bool {
         !differ(&claim.fact.requested, &self.size.wanted)
     }
 
@@ -119,11 +119,11 @@ impl<'a> Growth<'a> {
             || (refused.set == self.set().name && self.stage() == Stage::ReplacingStatefulSet)
     }
 
-    fn slowest(&self) -> Option<&'a Seen<ClaimFact>> {
+    fn slowest(&self) -> Option<&'a Object<ClaimFact>> {
         self.small.iter().copied().min_by_key(|claim| self.stage_of(claim))
     }
 
-    fn stage_of(&self, claim: &Seen<ClaimFact>) -> Stage {
+    fn stage_of(&self, claim: &Object<ClaimFact>) -> Stage {
         if !self.is_requested(claim) {
             Stage::Requesting
         } else if claim.fact.file_system_pending.is_none() {
@@ -135,7 +135,7 @@ impl<'a> Growth<'a> {
 
     /// By the name of a pod: the time at which it restarts, if it is older, so that its file system grows.
     pub fn restarts(&self) -> BTreeMap<String, Timestamp> {
-        let restart = |claim: &&Seen<ClaimFact>| {
+        let restart = |claim: &&Object<ClaimFact>| {
             let pod = format!("{}-{}", self.set().name, claim.ordinal()?);
             Some((pod, claim.fact.file_system_pending?.checked_add(self.patience?).ok()?))
         };

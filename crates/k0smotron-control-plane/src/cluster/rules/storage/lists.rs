@@ -8,20 +8,22 @@ use crate::cluster::objects::nats;
 
 /// Whether new pods run without the watch cache. On a database server even a single pod does, because a surge or an
 /// autoscaler adds a second one without restarting it.
-pub fn need_the_database(seen: &Observed) -> bool {
-    match seen.storage() {
+pub fn need_the_database(observed: &Observed) -> bool {
+    match observed.storage() {
         Storage::Server | Storage::Unknown => true,
-        Storage::EmbeddedNats => seen.spec.effective_replicas() > 1,
+        Storage::EmbeddedNats => observed.spec.effective_replicas() > 1,
         Storage::ManagedEtcd | Storage::ExternalEtcd(_) | Storage::InPod { .. } => false,
     }
 }
 
 /// Refuses several replicas on NATS, unless the cluster has data or its creation has begun.
-pub fn error(seen: &Observed) -> Option<ValidationError> {
-    let replicas = seen.spec.effective_replicas();
-    let is_on_nats = seen.storage().runs_nats() || matches!(seen.source, Source::Nats(_));
-    let has_begun =
-        || nats::secret_name(&seen.spec, &seen.origin.name).is_some_and(|it| seen.secret(&it).is_some());
-    (is_on_nats && replicas > 1 && seen.is_new() && !has_begun())
+pub fn error(observed: &Observed) -> Option<ValidationError> {
+    let replicas = observed.spec.effective_replicas();
+    let is_on_nats = observed.storage().runs_nats() || matches!(observed.source, Source::Nats(_));
+    let has_begun = || {
+        nats::secret_name(&observed.spec, &observed.origin.name)
+            .is_some_and(|it| observed.secret(&it).is_some())
+    };
+    (is_on_nats && replicas > 1 && observed.is_new() && !has_begun())
         .then(|| ValidationError::new("spec.replicas", replicas, k0s::NATS_NEEDS_ONE_REPLICA))
 }

@@ -5,7 +5,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::{claims, data_volume};
-use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::served::SERVED_AS;
@@ -34,55 +34,59 @@ pub enum Loss {
 }
 
 /// The loss, if there is one.
-pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
-    let origin = &seen.origin;
-    let has_run =
-        origin.served().is_some() || seen.status.version.is_some() || seen.witnesses().next().is_some();
+pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
+    let origin = &observed.origin;
+    let has_run = origin.served().is_some()
+        || observed.status.version.is_some()
+        || observed.witnesses().next().is_some();
     if !has_run
-        || copies::are_in_bucket(seen)
+        || copies::are_in_bucket(observed)
         || origin.starts_empty()
-        || seen.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some())
+        || observed.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some())
     {
         return None;
     }
-    if data_volume::is_lost(seen) {
+    if data_volume::is_lost(observed) {
         return Some(Loss::Pod);
     }
     // A StatefulSet replaces a deleted PVC by an empty one, which lacks our label. Before the mark, so may the first one.
     let were_labelled = origin.served().is_some()
-        || go_template::is_in_control_plane(seen)
-        || seen.witnesses().any(|it| !origin.has_labelled(it));
-    let has_data = |claim: &Seen<ClaimFact>| {
+        || go_template::is_in_control_plane(observed)
+        || observed.witnesses().any(|it| !origin.has_labelled(it));
+    let has_data = |claim: &Object<ClaimFact>| {
         claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
     };
     // A pod keeps its PVC, so then that only lacks labels.
-    let has_served = |pod: &Seen<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
-    let is_mounted = seen.ready() > 0
+    let has_served = |pod: &Object<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
+    let is_mounted = observed.ready() > 0
         && !wanted.runs_etcd()
-        && (seen.pods.iter().any(has_served) || claims::with_data(seen).next().is_none());
+        && (observed.pods.iter().any(has_served) || claims::with_data(observed).next().is_none());
     // An empty majority of NATS would delete the streams that it does not know.
-    let needed =
-        if wanted.runs_nats() && seen.ready() == 0 { wanted.spec.effective_replicas() / 2 + 1 } else { 1 };
-    if seen.storage().location() == Location::Claims
+    let needed = if wanted.runs_nats() && observed.ready() == 0 {
+        wanted.spec.effective_replicas() / 2 + 1
+    } else {
+        1
+    };
+    if observed.storage().location() == Location::Claims
         && !is_mounted
-        && count(claims::with_data(seen).filter(|it| has_data(it)).count()) < needed
+        && count(claims::with_data(observed).filter(|it| has_data(it)).count()) < needed
     {
         return Some(Loss::Claims);
     }
-    if seen.pods.iter().any(script::found_no_data) {
+    if observed.pods.iter().any(script::found_no_data) {
         return Some(Loss::Database);
     }
-    members_overdue_at(seen).filter(|at| *at <= seen.now).map(|_| Loss::Members)
+    members_overdue_at(observed).filter(|at| *at <= observed.now).map(|_| Loss::Members)
 }
 
 /// When the members of a restored etcd should be Ready, if all run and none has been.
-pub fn members_overdue_at(seen: &Observed) -> Option<Timestamp> {
-    seen.origin.served().filter(|served| served.uid != seen.origin.uid)?;
-    let waits = |pod: &Seen<PodFact>| {
+pub fn members_overdue_at(observed: &Observed) -> Option<Timestamp> {
+    observed.origin.served().filter(|served| served.uid != observed.origin.uid)?;
+    let waits = |pod: &Object<PodFact>| {
         pod.fact.running_since.is_some() && pod.fact.ready_since.or(pod.fact.unready_since).is_none()
     };
-    let newest = seen.etcd_pods.iter().filter_map(|pod| pod.created).max()?;
-    newest.checked_add(ETCD_START).ok().filter(|_| seen.etcd_pods.iter().all(waits))
+    let newest = observed.etcd_pods.iter().filter_map(|pod| pod.created).max()?;
+    newest.checked_add(ETCD_START).ok().filter(|_| observed.etcd_pods.iter().all(waits))
 }
 
 /// The value of [`START_EMPTY`] for this loss. After the fresh start the mark is another one, and so is this.
@@ -98,7 +102,7 @@ pub fn is_accepted(origin: &Origin) -> bool {
 
 impl Loss {
     /// What is missing, and the ways out.
-    pub fn message(self, seen: &Observed, wanted: &Wanted<'_>) -> String {
+    pub fn message(self, observed: &Observed, wanted: &Wanted<'_>) -> String {
         let Origin { name, uid, .. } = &wanted.origin;
         let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
@@ -107,11 +111,11 @@ impl Loss {
                  labels app=k0smotron cluster={name} component={component} {CLUSTER_UID}={uid})",
                 claims::first_with_data(wanted)
             ),
-            Self::Pod if claims::with_data(seen).any(|it| seen.origin.has_labelled(it)) => &format!(
+            Self::Pod if claims::with_data(observed).any(|it| observed.origin.has_labelled(it)) => &format!(
                 "its database was on the emptyDir of a pod that no longer exists, but PVC {} has the copy of an unfinished \
                  move; start on that with: {}",
                 claims::first_with_data(wanted),
-                data_volume::remedy(seen)
+                data_volume::remedy(observed)
             ),
             Self::Pod => "its database was on the emptyDir of a pod that no longer exists",
             Self::Database => {
@@ -143,21 +147,23 @@ pub fn way_to_discard(origin @ Origin { name, namespace, .. }: &Origin) -> Strin
 
 /// The uid of the pod for a new mark, if one is due. On an emptyDir each pod has other data, and on a PVC the pod
 /// vouches for a claim that has lost its labels.
-pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
-    let pod = seen
+pub fn new_mark<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
+    let pod = observed
         .pods
         .iter()
         .min_by_key(|pod| pod.ordinal())
         .filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting)?;
-    let location = seen.storage().location();
-    let is_labelled =
-        location != Location::Claims || claims::with_data(seen).any(|it| seen.origin.has_labelled(it));
+    let location = observed.storage().location();
+    let is_labelled = location != Location::Claims
+        || claims::with_data(observed).any(|it| observed.origin.has_labelled(it));
     let follows_pod = location == Location::Pod || (location == Location::Claims && !wanted.runs_etcd());
-    let is_marked = seen
+    let is_marked = observed
         .origin
         .served()
-        .is_some_and(|it| it.uid == seen.origin.uid && (!follows_pod || it.pod == pod.uid));
+        .is_some_and(|it| it.uid == observed.origin.uid && (!follows_pod || it.pod == pod.uid));
     // The same write removes a consent that came after the data was back, and would fit the next loss.
-    (is_labelled && !go_template::is_in_control_plane(seen) && (!is_marked || is_accepted(&seen.origin)))
-        .then_some(&pod.uid)
+    (is_labelled
+        && !go_template::is_in_control_plane(observed)
+        && (!is_marked || is_accepted(&observed.origin)))
+    .then_some(&pod.uid)
 }

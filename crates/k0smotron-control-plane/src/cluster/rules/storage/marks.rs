@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::claims;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{etcd, owner_check};
@@ -17,14 +17,16 @@ use crate::cluster::rules::recovery::copies;
 
 /// The id by which pods know the cluster's volumes. The ConfigMap keeps it while the PVCs are lost, and comes first because a
 /// PVC may have been copied from another cluster. The PVCs bring it to a cluster with another uid.
-pub fn id(seen: &Observed) -> String {
-    let of_map = seen.config_map(&seen.names().telemetry()).and_then(|map| DataMark::of(&map.annotations));
-    of_map.or_else(|| Some(newest(seen)?.1)).map_or_else(|| seen.origin.uid.clone(), |mark| mark.id)
+pub fn id(observed: &Observed) -> String {
+    let of_map =
+        observed.config_map(&observed.names().telemetry()).and_then(|map| DataMark::of(&map.annotations));
+    of_map.or_else(|| Some(newest(observed)?.1)).map_or_else(|| observed.origin.uid.clone(), |mark| mark.id)
 }
 
 /// The PVC whose data the latest versions have served. One that no replica has mounted since may have an older mark.
-fn newest(seen: &Observed) -> Option<(&Seen<ClaimFact>, DataMark)> {
-    let marked = claims::with_data(seen).filter_map(|claim| Some((claim, DataMark::of(&claim.annotations)?)));
+fn newest(observed: &Observed) -> Option<(&Object<ClaimFact>, DataMark)> {
+    let marked =
+        claims::with_data(observed).filter_map(|claim| Some((claim, DataMark::of(&claim.annotations)?)));
     marked.max_by_key(|(_, mark)| (version(mark), mark.etcd))
 }
 
@@ -33,19 +35,21 @@ fn version(mark: &DataMark) -> Option<Version> {
 }
 
 /// The writes that keep the marks current.
-pub fn updates<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
-    let members = seen.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some());
+pub fn updates<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
+    let members = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let (k0s, etcd) =
-        (upgrade::ready_versions(seen).max(), members.map(|pod| etcd::minor(&pod.fact.image)).max());
-    if k0s.is_none() || (wanted.runs_etcd() && etcd.is_none()) || seen.data_phase() != DataPhase::Serving {
+        (upgrade::ready_versions(observed).max(), members.map(|pod| etcd::minor(&pod.fact.image)).max());
+    if k0s.is_none() || (wanted.runs_etcd() && etcd.is_none()) || observed.data_phase() != DataPhase::Serving
+    {
         return Vec::new();
     }
     let mark =
         DataMark { k0s: k0s.map(|it| it.to_string()), etcd: etcd.flatten(), ..owner_check::mark(wanted) };
-    let own = claims::with_data(seen).filter(|claim| !claim.deleting && seen.origin.has_labelled(claim));
+    let own =
+        claims::with_data(observed).filter(|claim| !claim.deleting && observed.origin.has_labelled(claim));
     let outdated = own.filter(|claim| DataMark::of(&claim.annotations).as_ref() != Some(&mark));
-    let patch = |claim: &Seen<ClaimFact>| Effect::Patch {
-        what: ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name),
+    let patch = |claim: &Object<ClaimFact>| Effect::Patch {
+        what: ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name),
         guard: Guard::Uid(claim.uid.clone()),
         patch: json!({"metadata": {"annotations": {DATA_MARK: json!(mark).to_string()}}}),
     };
@@ -54,14 +58,14 @@ pub fn updates<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
 
 /// Why a cluster that has never served cannot start on the PVCs that it finds, and the remedy. Afterwards its status and
 /// its StatefulSets tell the same.
-pub fn misfit(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    if seen.status.version.is_some() || seen.ready() > 0 || copies::are_in_bucket(seen) {
+pub fn misfit(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    if observed.status.version.is_some() || observed.ready() > 0 || copies::are_in_bucket(observed) {
         return None;
     }
-    let (Seen { name, .. }, mark) = newest(seen)?;
+    let (Object { name, .. }, mark) = newest(observed)?;
     if let Some(last) = version(&mark) {
         let allowed =
-            seen.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|it| it.parse().ok());
+            observed.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|it| it.parse().ok());
         let ran = std::slice::from_ref(&last);
         let (target, allow_downgrade) = (&wanted.version, allowed.as_ref());
         let facts = UpgradeFacts { running: ran, served: ran, target, allow_downgrade, kubelets: &[] };

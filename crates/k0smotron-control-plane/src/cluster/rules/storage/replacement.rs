@@ -12,7 +12,7 @@ use reconcile::{Effect, ObjectId};
 use serde_json::json;
 
 use super::retention::{self, KEPT_SINCE, Keep};
-use crate::cluster::model::facts::{PodFact, SecretFact, Seen, SetFact, data_digest};
+use crate::cluster::model::facts::{Object, PodFact, SecretFact, SetFact, data_digest};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -35,14 +35,14 @@ pub enum Replace {
 }
 
 /// The next step for this StatefulSet.
-pub fn next(seen: &Observed, set: &Seen<SetFact>) -> Replace {
-    if let Some(keep) = retention::keep(seen, set, false) {
+pub fn next(observed: &Observed, set: &Object<SetFact>) -> Replace {
+    if let Some(keep) = retention::keep(observed, set, false) {
         return Replace::Keep(keep);
     }
     let digest = digest(set);
-    if record_of(seen, &set.name).is_none_or(|record| record.fact.digest != digest) {
+    if record_of(observed, &set.name).is_none_or(|record| record.fact.digest != digest) {
         Replace::Record
-    } else if confirmed(seen) != Some(&digest) {
+    } else if confirmed(observed) != Some(&digest) {
         Replace::Confirm
     } else {
         Replace::Delete
@@ -50,42 +50,42 @@ pub fn next(seen: &Observed, set: &Seen<SetFact>) -> Replace {
 }
 
 /// Digest of the data of a record of this StatefulSet.
-pub fn digest(set: &Seen<SetFact>) -> String {
+pub fn digest(set: &Object<SetFact>) -> String {
     data_digest([(KEY, text(set).as_bytes())].into_iter())
 }
 
-fn confirmed(seen: &Observed) -> Option<&String> {
-    seen.status.volume_resize.as_ref()?.record_digest.as_ref()
+fn confirmed(observed: &Observed) -> Option<&String> {
+    observed.status.volume_resize.as_ref()?.record_digest.as_ref()
 }
 
 /// The StatefulSet that is being deleted, or has been and is about to be created again.
-pub fn in_progress(seen: &Observed) -> Option<&Seen<SetFact>> {
-    seen.sets().find(|set| set.deleting || set.fact.recorded)
+pub fn in_progress(observed: &Observed) -> Option<&Object<SetFact>> {
+    observed.sets().find(|set| set.deleting || set.fact.recorded)
 }
 
 /// The record whose digest is in the status.
-pub fn confirmed_record(seen: &Observed) -> Option<&Seen<SecretFact>> {
-    records(seen).find(|record| confirmed(seen) == Some(&record.fact.digest))
+pub fn confirmed_record(observed: &Observed) -> Option<&Object<SecretFact>> {
+    records(observed).find(|record| confirmed(observed) == Some(&record.fact.digest))
 }
 
 /// The records of a cluster, whoever owns them.
-pub fn records(seen: &Observed) -> impl Iterator<Item = &Seen<SecretFact>> {
-    seen.names().replaced_sets().into_iter().filter_map(|name| seen.secret(&name))
+pub fn records(observed: &Observed) -> impl Iterator<Item = &Object<SecretFact>> {
+    observed.names().replaced_sets().into_iter().filter_map(|name| observed.secret(&name))
 }
 
 /// The writes for such a step.
 pub fn effects<Action>(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
-    set: &Seen<SetFact>,
+    set: &Object<SetFact>,
     step: &Replace,
 ) -> Vec<Effect<Action>> {
     match step {
-        Replace::Keep(keep) => retention::effects(seen, keep),
-        Replace::Record => vec![Effect::apply(record(seen, wanted, set))],
+        Replace::Keep(keep) => retention::effects(observed, keep),
+        Replace::Record => vec![Effect::apply(record(observed, wanted, set))],
         Replace::Confirm => Vec::new(),
         Replace::Delete => vec![Effect::Orphan {
-            what: ObjectId::of::<StatefulSet>(&seen.origin.namespace, &set.name),
+            what: ObjectId::of::<StatefulSet>(&observed.origin.namespace, &set.name),
             uid: set.uid.clone(),
             version: set.version.clone(),
         }],
@@ -93,30 +93,30 @@ pub fn effects<Action>(
 }
 
 /// The Secret with the record of the StatefulSet of this name.
-pub fn record_of<'a>(seen: &'a Observed, set: &str) -> Option<&'a Seen<SecretFact>> {
-    let ours = |record: &&Seen<SecretFact>| seen.origin.controls(record);
-    seen.secret(&names::replaced(set)).filter(ours).filter(|record| !record.deleting)
+pub fn record_of<'a>(observed: &'a Observed, set: &str) -> Option<&'a Object<SecretFact>> {
+    let ours = |record: &&Object<SecretFact>| observed.origin.controls(record);
+    observed.secret(&names::replaced(set)).filter(ours).filter(|record| !record.deleting)
 }
 
 /// Pods that no StatefulSet has adopted, so that garbage collection would leave them when the cluster is deleted.
-pub fn pods_without_set(seen: &Observed) -> impl Iterator<Item = &Seen<PodFact>> {
-    let names = seen.names();
-    let left = move |pod: &&Seen<PodFact>| {
+pub fn pods_without_set(observed: &Observed) -> impl Iterator<Item = &Object<PodFact>> {
+    let names = observed.names();
+    let left = move |pod: &&Object<PodFact>| {
         let set = pod.stem();
         pod.controller.is_none() && !pod.deleting && (set == names.control_plane() || set == names.etcd())
     };
-    seen.pods.iter().chain(&seen.etcd_pods).filter(left)
+    observed.pods.iter().chain(&observed.etcd_pods).filter(left)
 }
 
-fn record(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> DynamicObject {
+fn record(observed: &Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> DynamicObject {
     let mut secret = secrets::record(wanted, &names::replaced(&set.name), KEY, text(set));
-    if record_of(seen, &set.name).is_none() {
+    if record_of(observed, &set.name).is_none() {
         reconcile::if_absent(&mut secret);
     }
     secret
 }
 
-fn text(set: &Seen<SetFact>) -> String {
+fn text(set: &Object<SetFact>) -> String {
     let mut set = set.clone();
     // These change with the status, and mean nothing for a StatefulSet that does not exist.
     (set.version, set.fact.current) = (String::new(), false);
@@ -126,8 +126,8 @@ fn text(set: &Seen<SetFact>) -> String {
 }
 
 /// The StatefulSet of this name in a record, if the status confirms it.
-pub fn read(seen: &Observed, set: &str, record: Secret) -> Option<Seen<SetFact>> {
+pub fn read(observed: &Observed, set: &str, record: Secret) -> Option<Object<SetFact>> {
     let text = record.data?.remove(KEY)?.0;
-    confirmed(seen).filter(|digest| **digest == data_digest([(KEY, &text[..])].into_iter()))?;
-    serde_json::from_slice(&text).ok().filter(|recorded: &Seen<SetFact>| recorded.name == set)
+    confirmed(observed).filter(|digest| **digest == data_digest([(KEY, &text[..])].into_iter()))?;
+    serde_json::from_slice(&text).ok().filter(|recorded: &Object<SetFact>| recorded.name == set)
 }

@@ -11,7 +11,7 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
 
 use super::claims;
-use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 
@@ -34,36 +34,36 @@ pub enum Keep {
 }
 
 /// What must happen before this StatefulSet is deleted; `None` if its PVCs are to be deleted with it, or are safe.
-pub fn keep(seen: &Observed, set: &Seen<SetFact>, delete_claims: bool) -> Option<Keep> {
+pub fn keep(observed: &Observed, set: &Object<SetFact>, delete_claims: bool) -> Option<Keep> {
     if delete_claims {
         return None;
     }
-    let owns = owned(seen, &set.uid).next().is_some();
+    let owns = owned(observed, &set.uid).next().is_some();
     let since = set.annotation(KEPT_SINCE).and_then(|text| text.parse::<Timestamp>().ok());
     let Some(since) = since.filter(|_| !set.fact.deletes_claims) else {
         let wrong = set.fact.deletes_claims || owns;
         return wrong.then(|| Keep::Retain(set.name.clone(), set.uid.clone()));
     };
     let until =
-        since.checked_add(CONTROLLER_TIMEOUT).ok().filter(|until| *until > seen.now && !set.fact.current);
+        since.checked_add(CONTROLLER_TIMEOUT).ok().filter(|until| *until > observed.now && !set.fact.current);
     until.map(Keep::Wait).or_else(|| owns.then(|| Keep::Disown(set.uid.clone())))
 }
 
 /// The writes for such a step.
-pub fn effects<Action>(seen: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
-    let namespace = &seen.origin.namespace;
+pub fn effects<Action>(observed: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
+    let namespace = &observed.origin.namespace;
     match keep {
         Keep::Retain(name, uid) => vec![Effect::Patch {
             what: ObjectId::of::<StatefulSet>(namespace, name),
             guard: Guard::Uid(uid.clone()),
             patch: json!({
-                "metadata": {"annotations": {KEPT_SINCE: seen.now.to_string()}},
+                "metadata": {"annotations": {KEPT_SINCE: observed.now.to_string()}},
                 "spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain"}},
             }),
         }],
         Keep::Wait(_) => Vec::new(),
         Keep::Disown(set) => {
-            let disown = |claim: &Seen<ClaimFact>| {
+            let disown = |claim: &Object<ClaimFact>| {
                 let others: Vec<_> = claim.owners.iter().filter(|owner| owner.uid != *set).collect();
                 Effect::Patch {
                     what: ObjectId::of::<PersistentVolumeClaim>(namespace, &claim.name),
@@ -72,76 +72,77 @@ pub fn effects<Action>(seen: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
                     patch: json!({"metadata": {"ownerReferences": others}}),
                 }
             };
-            owned(seen, set).map(disown).collect()
+            owned(observed, set).map(disown).collect()
         }
     }
 }
 
-fn owned<'a>(seen: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a Seen<ClaimFact>> {
-    seen.claims
+fn owned<'a>(observed: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a Object<ClaimFact>> {
+    observed
+        .claims
         .iter()
         .filter(move |claim| !claim.deleting && claim.owners.iter().any(|owner| owner.uid == set))
 }
 
 /// PVCs that stay when the cluster is gone.
-pub fn kept(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    ours(seen).filter(|claim| !is_deleted(seen, claim))
+pub fn kept(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+    ours(observed).filter(|claim| !is_deleted(observed, claim))
 }
 
 /// Whether any PVC stays, also one of a former cluster of this name.
-pub(in crate::cluster) fn any_stays(seen: &Observed) -> bool {
-    let goes = |claim: &Seen<ClaimFact>| without_owner(seen).any(|it| it.uid == claim.uid);
-    seen.claims.iter().any(|claim| !claim.deleting && !goes(claim))
+pub(in crate::cluster) fn any_stays(observed: &Observed) -> bool {
+    let goes = |claim: &Object<ClaimFact>| without_owner(observed).any(|it| it.uid == claim.uid);
+    observed.claims.iter().any(|claim| !claim.deleting && !goes(claim))
 }
 
 /// PVCs that must be deleted one by one. Garbage collection deletes those that a StatefulSet still owns.
-pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
     // A deletion in the foreground removes the StatefulSets before such a one gets its label.
-    let unused = seen.claims.iter().filter(|it| {
+    let unused = observed.claims.iter().filter(|it| {
         claims::is_unused(it) && !it.fact.is_prefilled && !it.deleting && !it.labels.contains_key(CLUSTER_UID)
     });
-    ours(seen).chain(unused).filter(|claim| is_deleted(seen, claim) && claim.owners.is_empty())
+    ours(observed).chain(unused).filter(|claim| is_deleted(observed, claim) && claim.owners.is_empty())
 }
 
-fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    seen.claims.iter().filter(|claim| seen.origin.has_labelled(claim) && !claim.deleting)
+fn ours(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+    observed.claims.iter().filter(|claim| observed.origin.has_labelled(claim) && !claim.deleting)
 }
 
 /// Whether the spec wants a PVC to be deleted with the cluster.
-fn is_deleted(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
+fn is_deleted(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
     // clusterctl overlooks a cluster that wakes up during the move, whose last writes are then only here.
-    if seen.origin.annotations.contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE) {
+    if observed.origin.annotations.contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE) {
         return false;
     }
     // A clone under another name has the same labels. And users may call the PVC of the control plane `etcd-data`, too.
-    let names = seen.names();
+    let names = observed.names();
     match claim.name.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok()) {
         Some((stem, _)) if stem == format!("etcd-data-{}", names.etcd()) => {
-            seen.spec.auto_delete_etcd_claims()
+            observed.spec.auto_delete_etcd_claims()
         }
         Some((stem, _)) => {
-            stem.ends_with(&format!("-{}", names.control_plane())) && seen.spec.auto_delete_claims()
+            stem.ends_with(&format!("-{}", names.control_plane())) && observed.spec.auto_delete_claims()
         }
         None => false,
     }
 }
 
 /// Ends the ownership of PVCs that the StatefulSet controller has left after a change of the policy.
-pub fn release<Action>(seen: &Observed) -> Vec<Effect<Action>> {
-    let retaining = seen.sets().filter(|set| set.fact.current && !set.fact.deletes_claims);
-    retaining.flat_map(|set| effects(seen, &Keep::Disown(set.uid.clone()))).collect()
+pub fn release<Action>(observed: &Observed) -> Vec<Effect<Action>> {
+    let retaining = observed.sets().filter(|set| set.fact.current && !set.fact.deletes_claims);
+    retaining.flat_map(|set| effects(observed, &Keep::Disown(set.uid.clone()))).collect()
 }
 
 /// PVCs that go with the cluster, and that only this StatefulSet shows to be its own.
-pub fn unlabelled<'a>(seen: &'a Observed, set: &Seen<SetFact>) -> Vec<&'a Seen<ClaimFact>> {
+pub fn unlabelled<'a>(observed: &'a Observed, set: &Object<SetFact>) -> Vec<&'a Object<ClaimFact>> {
     let templates = set.fact.claim_templates();
     let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
-    let all = names.flat_map(|name| claims::claims_of(seen, name, &set.name));
+    let all = names.flat_map(|name| claims::claims_of(observed, name, &set.name));
     all.filter(|claim| {
         !claim.deleting
-            && !seen.origin.has_labelled(claim)
-            && !claims::is_stranger(seen, set, claim)
-            && is_deleted(seen, claim)
+            && !observed.origin.has_labelled(claim)
+            && !claims::is_stranger(observed, set, claim)
+            && is_deleted(observed, claim)
             && (!claims::is_unused(claim) || claim.labels.contains_key(CLUSTER_UID))
     })
     .collect()

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::claims::{claims_of, is_unused};
 use super::{retention, volumes};
-use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -15,36 +15,36 @@ use crate::cluster::rules::permits::Set;
 
 /// What is deleted so that the next PVCs follow the spec.
 pub struct Outdated<'a> {
-    pub set: Option<&'a Seen<SetFact>>,
-    pub claims: Vec<&'a Seen<ClaimFact>>,
+    pub set: Option<&'a Object<SetFact>>,
+    pub claims: Vec<&'a Object<ClaimFact>>,
 }
 
 /// That for the first StatefulSet which needs it.
-pub fn next<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<Outdated<'a>> {
-    Set::BOTH.into_iter().find_map(|which| of(seen, wanted, which))
+pub fn next<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<Outdated<'a>> {
+    Set::BOTH.into_iter().find_map(|which| of(observed, wanted, which))
 }
 
 /// That for this StatefulSet, if anything is outdated and all of it can go.
-pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Outdated<'a>> {
-    if seen.has_served() || seen.origin.go.is_some() || (which == Set::Etcd && !wanted.runs_etcd()) {
+pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Outdated<'a>> {
+    if observed.has_served() || observed.origin.go.is_some() || (which == Set::Etcd && !wanted.runs_etcd()) {
         return None;
     }
     let set_name = if which == Set::Etcd { wanted.names.etcd() } else { wanted.names.control_plane() };
     let claims = |templates: &[Value]| -> Vec<_> {
         let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
-        names.flat_map(|name| claims_of(seen, name, &set_name)).collect()
+        names.flat_map(|name| claims_of(observed, name, &set_name)).collect()
     };
     // The label shows that a PVC has had a volume before, as one that Velero is restoring.
-    let is_empty = |claim: &Seen<ClaimFact>| is_unused(claim) && !claim.labels.contains_key(CLUSTER_UID);
-    let new = volumes::new_templates(seen, wanted, which);
-    let Some(set) = which.of(seen) else {
+    let is_empty = |claim: &Object<ClaimFact>| is_unused(claim) && !claim.labels.contains_key(CLUSTER_UID);
+    let new = volumes::new_templates(observed, wanted, which);
+    let Some(set) = which.of(observed) else {
         // A deleted cluster of this name, or an interrupted correction, may have left some. A restore creates one itself.
         let mut left = claims(&new);
-        let is_of_restore = |claim: &Seen<ClaimFact>| {
+        let is_of_restore = |claim: &Object<ClaimFact>| {
             claim.annotation(volumes::ASKED).and_then(|it| serde_json::from_str(it).ok()) == Some(json!(new))
         };
         left.retain(|it| is_empty(it) && !it.deleting && !it.fact.is_prefilled && !is_of_restore(it));
-        return (!left.is_empty() && !seen.origin.reuses_volumes())
+        return (!left.is_empty() && !observed.origin.reuses_volumes())
             .then_some(Outdated { set: None, claims: left });
     };
     let is_as_wanted = |old: &Value| {
@@ -53,10 +53,11 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Out
         new.iter().any(|it| it.pointer(key) == old.pointer(key) && it["spec"] == old["spec"])
     };
     let (kept, changed): (Vec<_>, Vec<_>) = volumes::asked_templates(set).into_iter().partition(is_as_wanted);
-    let can_go = |it: &&Seen<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);
+    let can_go =
+        |it: &&Object<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);
     // Without its StatefulSet, a PVC that lacks our label would count as that of a former cluster.
-    let can_stay = |it: &&Seen<ClaimFact>| is_unused(it) || seen.origin.has_labelled(*it);
-    let is_settled = !set.deleting && !set.fact.recorded && retention::keep(seen, set, false).is_none();
+    let can_stay = |it: &&Object<ClaimFact>| is_unused(it) || observed.origin.has_labelled(*it);
+    let is_settled = !set.deleting && !set.fact.recorded && retention::keep(observed, set, false).is_none();
     (!changed.is_empty()
         && is_settled
         && claims(&changed).iter().all(can_go)

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::claims::claims_of;
 use super::{data_volume, database_in_pod, self_growth, unbound};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::labels::OURS;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
@@ -36,7 +36,7 @@ const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 /// The size that the spec sets for the volumes of a StatefulSet that exists.
 pub struct Size<'a> {
     /// The StatefulSet.
-    pub set: &'a Seen<SetFact>,
+    pub set: &'a Object<SetFact>,
     /// The name of its claim template.
     pub template: String,
     /// The size that was asked for in that template.
@@ -61,9 +61,9 @@ impl Size<'_> {
     }
 
     /// Whether the spec asks for less than volumes have got.
-    pub fn shrinks(&self, seen: &Observed) -> bool {
+    pub fn shrinks(&self, observed: &Observed) -> bool {
         let mut bound =
-            claims_of(seen, &self.template, &self.set.name).filter(|claim| claim.fact.phase == "Bound");
+            claims_of(observed, &self.template, &self.set.name).filter(|claim| claim.fact.phase == "Bound");
         is_less(&self.wanted, &self.live) && bound.any(|claim| is_less(&self.wanted, &claim.fact.requested))
     }
 
@@ -82,15 +82,15 @@ impl Size<'_> {
     }
 
     /// Tells that volumes are, or are about to be, larger than this.
-    fn note(&self, seen: &Observed) -> Option<String> {
+    fn note(&self, observed: &Observed) -> Option<String> {
         let (field, wanted) = (if self.is_self_grown { "the grown size" } else { self.field }, &self.wanted);
-        if self.shrinks(seen) {
+        if self.shrinks(observed) {
             return Some(format!(
                 "{field} is {wanted}, but volumes cannot shrink, so they keep {}",
                 self.live
             ));
         }
-        let claim = claims_of(seen, &self.template, &self.set.name).find(|claim| {
+        let claim = claims_of(observed, &self.template, &self.set.name).find(|claim| {
             is_less(&claim.fact.capacity, &claim.fact.requested) && !is_less(&claim.fact.capacity, wanted)
         })?;
         Some(format!(
@@ -106,9 +106,9 @@ impl Size<'_> {
 }
 
 /// The sizes that the spec sets, that of etcd first. Without one, volumes stay as they are.
-pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
-    let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
-        let (set, grown) = (set.as_ref()?, grown(seen, field == ETCD_SIZE_FIELD));
+pub fn sizes<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
+    let size = |set: &'a Option<Object<SetFact>>, field, size: Option<&str>| {
+        let (set, grown) = (set.as_ref()?, grown(observed, field == ETCD_SIZE_FIELD));
         let size = grown.as_deref().or(size)?;
         let mut templates = asked_templates(set).into_iter();
         let live = templates.find(|template| is_of_nats(wanted, template) == (field == NATS_SIZE_FIELD))?;
@@ -127,15 +127,15 @@ pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
         DataVolume::EmptyDir | DataVolume::HostPath(_) => None,
     };
     let of_data = "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage";
-    let of_etcd = size(&seen.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
-    let of_nats = size(&seen.control_plane, NATS_SIZE_FIELD, wanted.spec.own_nats_volume_size());
-    [of_etcd, of_nats, size(&seen.control_plane, of_data, data)].into_iter().flatten().collect()
+    let of_etcd = size(&observed.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
+    let of_nats = size(&observed.control_plane, NATS_SIZE_FIELD, wanted.spec.own_nats_volume_size());
+    [of_etcd, of_nats, size(&observed.control_plane, of_data, data)].into_iter().flatten().collect()
 }
 
 /// The size to which the volumes of etcd, or else those of the control plane, grow by themselves.
-fn grown(seen: &Observed, is_of_etcd: bool) -> Option<String> {
+fn grown(observed: &Observed, is_of_etcd: bool) -> Option<String> {
     let has_database = if is_of_etcd { Backend::Members } else { Backend::Sqlite };
-    (seen.spec.backend() == has_database).then(|| self_growth::size(seen))?
+    (observed.spec.backend() == has_database).then(|| self_growth::size(observed))?
 }
 
 fn is_of_nats(wanted: &Wanted<'_>, template: &Value) -> bool {
@@ -145,41 +145,41 @@ fn is_of_nats(wanted: &Wanted<'_>, template: &Value) -> bool {
 /// The claim templates for an apply: those of the live StatefulSet, else new ones. The successor of one that was replaced
 /// differs from it only in their size.
 pub fn live_or_new(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
-    live: Option<&Seen<SetFact>>,
+    live: Option<&Object<SetFact>>,
     new: Vec<Value>,
 ) -> Vec<Value> {
-    live.map_or(new, |live| with_new_sizes(seen, wanted, live, live.fact.claim_templates()))
+    live.map_or(new, |live| with_new_sizes(observed, wanted, live, live.fact.claim_templates()))
 }
 
 fn with_new_sizes(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
-    live: &Seen<SetFact>,
+    live: &Object<SetFact>,
     mut templates: Vec<Value>,
 ) -> Vec<Value> {
     let of_successor =
-        |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(seen);
-    for size in sizes(seen, wanted).into_iter().filter(of_successor) {
+        |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(observed);
+    for size in sizes(observed, wanted).into_iter().filter(of_successor) {
         size.set_in(&mut templates);
     }
     templates
 }
 
 /// Tells that volumes are larger than the spec says, where that is no error.
-pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    sizes(seen, wanted).iter().find_map(|size| size.note(seen))
+pub fn larger(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    sizes(observed, wanted).iter().find_map(|size| size.note(observed))
 }
 
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
-pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+pub fn changed(observed: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
     for (which, storage) in [(Set::ControlPlane, None), (Set::Etcd, Some("etcd"))] {
         let is_fixed =
-            (which != Set::Etcd || wanted.runs_etcd()) && unbound::of(seen, wanted, which).is_none();
-        let live = which.of(seen).filter(|_| is_fixed).map_or_default(asked_templates);
-        for (live, new) in live.into_iter().zip(new_templates(seen, wanted, which)) {
+            (which != Set::Etcd || wanted.runs_etcd()) && unbound::of(observed, wanted, which).is_none();
+        let live = which.of(observed).filter(|_| is_fixed).map_or_default(asked_templates);
+        for (live, new) in live.into_iter().zip(new_templates(observed, wanted, which)) {
             let storage = storage.or(is_of_nats(wanted, &new).then_some("nats"));
             for (path, live, new) in differences(&live["spec"], &new["spec"], "") {
                 let field = match (storage, path.as_str()) {
@@ -194,7 +194,8 @@ pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
             }
         }
     }
-    let smaller = sizes(seen, wanted).into_iter().filter(|size| size.shrinks(seen) && !size.may_be_absent());
+    let smaller =
+        sizes(observed, wanted).into_iter().filter(|size| size.shrinks(observed) && !size.may_be_absent());
     errors.extend(smaller.map(|size| {
         let remedy = format!("volumes cannot shrink; set it back to {:?}", size.live);
         ValidationError::new(size.field, &size.wanted, remedy)
@@ -204,9 +205,12 @@ pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
 
 /// An error if the spec asks for another data volume. The pods could not be created, because the StatefulSet keeps its
 /// claim templates, or they would start without their data.
-pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
-    let set =
-        &seen.control_plane.as_ref().filter(|_| unbound::of(seen, wanted, Set::ControlPlane).is_none())?.fact;
+pub fn replaced(observed: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
+    let set = &observed
+        .control_plane
+        .as_ref()
+        .filter(|_| unbound::of(observed, wanted, Set::ControlPlane).is_none())?
+        .fact;
     let live = set.claim_templates();
     let name = live
         .iter()
@@ -218,7 +222,7 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
             type_,
             "pvc",
             if wanted.storage.is_in_pod() {
-                format!("the database would stay behind; move it with: {}", data_volume::remedy(seen))
+                format!("the database would stay behind; move it with: {}", data_volume::remedy(observed))
             } else {
                 "an existing control plane cannot switch to PVCs; set it back, or create a new cluster"
                     .to_owned()
@@ -267,31 +271,31 @@ fn differences<'a>(live: &'a Value, new: &'a Value, path: &str) -> Vec<(String, 
 
 /// One of the two StatefulSets, with the claim templates that the API server accepts.
 pub(crate) fn stateful_set(
-    seen: &Observed,
+    observed: &Observed,
     wanted: &Wanted<'_>,
     part: Part,
     replicas: i32,
     template: &Template,
 ) -> DynamicObject {
     let which = if part == Part::Etcd { Set::Etcd } else { Set::ControlPlane };
-    let (live, new) = (which.of(seen), new_templates(seen, wanted, which));
+    let (live, new) = (which.of(observed), new_templates(observed, wanted, which));
     let build = if part == Part::Etcd { etcd::stateful_set } else { control_plane::stateful_set };
     let asked = match live {
         Some(live) => {
-            live.annotation(ASKED).map(|_| with_new_sizes(seen, wanted, live, asked_templates(live)))
+            live.annotation(ASKED).map(|_| with_new_sizes(observed, wanted, live, asked_templates(live)))
         }
         None => (!new.is_empty()).then(|| new.clone()),
     };
-    let mut set = build(wanted, replicas, &live_or_new(seen, wanted, live, new), template);
+    let mut set = build(wanted, replicas, &live_or_new(observed, wanted, live, new), template);
     set.annotations_mut().extend(asked.map(|asked| (ASKED.to_owned(), Value::from(asked).to_string())));
     go_template::inherit(live, set)
 }
 
 /// The claim templates that a new StatefulSet would get.
-pub fn new_templates(seen: &Observed, wanted: &Wanted<'_>, which: Set) -> Vec<Value> {
+pub fn new_templates(observed: &Observed, wanted: &Wanted<'_>, which: Set) -> Vec<Value> {
     let mut new = if which == Set::Etcd { etcd::claims(wanted) } else { control_plane::claims(wanted) };
     if let Some(request) = new.first_mut().and_then(|template| template.pointer_mut(SIZE))
-        && let Some(size) = grown(seen, which == Set::Etcd)
+        && let Some(size) = grown(observed, which == Set::Etcd)
     {
         *request = size.into();
     }
@@ -315,7 +319,7 @@ fn claim_labels(wanted: &Wanted<'_>, which: Set) -> BTreeMap<String, String> {
 }
 
 /// Those with which this one was created.
-pub fn asked_templates(set: &Seen<SetFact>) -> Vec<Value> {
+pub fn asked_templates(set: &Object<SetFact>) -> Vec<Value> {
     let recorded = set.annotation(ASKED).and_then(|text| serde_json::from_str(text).ok());
     recorded.unwrap_or_else(|| set.fact.claim_templates())
 }

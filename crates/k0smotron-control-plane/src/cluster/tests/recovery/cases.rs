@@ -18,21 +18,21 @@ use crate::cluster::rules::storage::retention;
 
 impl World {
     fn hibernate(&mut self, yes: bool) {
-        self.seen.spec.hibernate = Some(yes);
+        self.observed.spec.hibernate = Some(yes);
         self.rounds(14);
     }
 
     fn old(&mut self) -> &mut Stored {
-        self.seen.recovery.snapshots.get_mut("old").unwrap().spec.stored.as_mut().unwrap()
+        self.observed.recovery.snapshots.get_mut("old").unwrap().spec.stored.as_mut().unwrap()
     }
 
     /// Only the bucket is left, and a cluster of another name is created from it.
     fn anew(spec: &str) -> Self {
-        let (mut world, mut seen) =
+        let (mut world, mut observed) =
             (Self::new(ETCD), with_spec(&format!("{spec}\nrestore: {{snapshot: old}}")));
-        (seen.origin.name, seen.origin.uid) = ("two".into(), "uid-2".into());
-        seen.recovery.snapshots = world.seen.recovery.snapshots;
-        world.seen = exposed(seen);
+        (observed.origin.name, observed.origin.uid) = ("two".into(), "uid-2".into());
+        observed.recovery.snapshots = world.observed.recovery.snapshots;
+        world.observed = exposed(observed);
         world.acknowledged.clear();
         world
     }
@@ -42,16 +42,18 @@ impl World {
 fn h90_a_confirmation_restores_once_even_if_the_record_is_lost() {
     for spec in [ETCD, ON_CLAIM] {
         let mut world = World::new(spec);
-        let config = |world: &World| dynamic_part(&validation::wanted(&world.seen).unwrap()).1;
+        let config = |world: &World| dynamic_part(&validation::wanted(&world.observed).unwrap()).1;
         let before = config(&world);
         world.restore("old");
         world.rounds(20);
         world.says("Restoring", "Restored", "Snapshot old");
         assert!(
-            world.acknowledged.is_empty() && world.bucket.len() == 2 && world.seen.recovery.jobs.is_empty()
+            world.acknowledged.is_empty()
+                && world.bucket.len() == 2
+                && world.observed.recovery.jobs.is_empty()
         );
         assert_ne!(config(&world), before, "the configuration is applied again");
-        world.seen.config_maps.retain(|map| map.fact.data.is_none());
+        world.observed.config_maps.retain(|map| map.fact.data.is_none());
         world.rounds(5);
         world.says("Restoring", "ConfirmationNeeded", "would replace all data");
     }
@@ -77,24 +79,24 @@ fn lost_volumes_name_the_newest_snapshot_and_only_the_user_gives_up_their_substi
 #[test]
 fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
     let mut world = World::new(ON_CLAIM);
-    world.seen.status.version = None;
-    world.seen.pods[0].fact.ready_since = None;
-    world.cut_off.insert(world.seen.pods[0].name.clone());
+    world.observed.status.version = None;
+    world.observed.pods[0].fact.ready_since = None;
+    world.cut_off.insert(world.observed.pods[0].name.clone());
     world.restore("old");
     world.rounds(8);
     world.cut_off.clear();
     world.rounds(8);
     world.says("Restoring", "WaitingForVolumeDeletion", "");
-    assert_eq!(world.seen.recovery.snapshots.len(), 1);
+    assert_eq!(world.observed.recovery.snapshots.len(), 1);
 }
 
 #[test]
 fn h91_a_pvc_that_came_after_the_final_snapshot_is_not_deleted() {
     let mut world = World::new(ON_CLAIM);
     world.hibernate(true);
-    world.seen.now += SignedDuration::from_mins(1);
-    world.seen.claims[0].created = Some(world.seen.now);
-    world.seen.spec.hibernate = None;
+    world.observed.now += SignedDuration::from_mins(1);
+    world.observed.claims[0].created = Some(world.observed.now);
+    world.observed.spec.hibernate = None;
     world.restore("old");
     world.rounds(14);
     world.says("Restoring", "WaitingForVolumeDeletion", "no final Snapshot of the present data");
@@ -120,8 +122,8 @@ fn h90_bad_input_names_its_cause_and_changes_nothing() {
             "with serviceCIDR: 10.1.0.0/16 and provider: calico in",
         ),
         (|it| it.old().etcd_prefix = None, "on machines"),
-        (|it| it.seen.recovery.keys = Some(Err("a wrong key".into())), "a wrong key"),
-        (|it| it.seen.recovery.keys = Some(Ok([("ca".into(), "other".into())].into())), "Secret one-ca"),
+        (|it| it.observed.recovery.keys = Some(Err("a wrong key".into())), "a wrong key"),
+        (|it| it.observed.recovery.keys = Some(Ok([("ca".into(), "other".into())].into())), "Secret one-ca"),
         (|it| it.bucket.clear(), "damaged"),
     ];
     let before = World::new(ETCD);
@@ -132,8 +134,8 @@ fn h90_bad_input_names_its_cause_and_changes_nothing() {
         world.rounds(4);
         world.says("Restoring", "Refused", cause);
         assert_eq!(
-            (&world.seen.pods, world.seen.data_record()),
-            (&before.seen.pods, before.seen.data_record())
+            (&world.observed.pods, world.observed.data_record()),
+            (&before.observed.pods, before.observed.data_record())
         );
     }
 }
@@ -153,34 +155,34 @@ fn sqlite_on_a_mount_of_the_user_is_neither_restored_nor_moved() {
 fn a_restore_goes_back_to_the_version_of_its_snapshot() {
     let mut world = World::new(ON_CLAIM);
     world.old().version = "v1.35.2+k0s.0".into();
-    world.seen.spec.version = Some("v1.35.2+k0s.0".into());
+    world.observed.spec.version = Some("v1.35.2+k0s.0".into());
     world.restore("old");
     world.rounds(20);
     world.says("Restoring", "Restored", "");
-    assert!(world.seen.pods[0].fact.image.ends_with("v1.35.2-k0s.0"), "{:?}", world.seen.pods);
+    assert!(world.observed.pods[0].fact.image.ends_with("v1.35.2-k0s.0"), "{:?}", world.observed.pods);
 }
 
 #[test]
 fn k0s30_a_restored_pod_holds_its_stacks_even_if_the_template_of_an_earlier_release_must_stay() {
     let mut world = World::new(ON_CLAIM);
-    world.seen.spec.version = Some("v1.99.0+k0s.0".into());
-    let set = &mut world.seen.control_plane.as_mut().unwrap().fact;
+    world.observed.spec.version = Some("v1.99.0+k0s.0".into());
+    let set = &mut world.observed.control_plane.as_mut().unwrap().fact;
     set.template = set.template.replace("/hold.yaml", "");
     world.restore("old");
     world.rounds(20);
     world.says("Restoring", "Restored", "");
-    assert!(k0s::Stacks::are_held_by(&world.seen.control_plane.unwrap().fact.template));
+    assert!(k0s::Stacks::are_held_by(&world.observed.control_plane.unwrap().fact.template));
 }
 
 #[test]
 fn h91_without_a_final_snapshot_the_volumes_stay_and_the_restore_can_be_cancelled() {
     let mut world = World::new(ETCD);
-    world.seen.spec.backup = None;
+    world.observed.spec.backup = None;
     world.restore("old");
     world.rounds(10);
     world.says("Restoring", "WaitingForVolumeDeletion", "kubectl delete pvc -n ns etcd-data-kmc-one-etcd-0");
     world.says("Available", "Restoring", "no final Snapshot");
-    world.seen.origin.annotations.remove(REINITIALIZE);
+    world.observed.origin.annotations.remove(REINITIALIZE);
     world.rounds(6);
     world.says("Available", "Available", "");
 }
@@ -189,7 +191,7 @@ fn h91_without_a_final_snapshot_the_volumes_stay_and_the_restore_can_be_cancelle
 fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs_a_confirmation() {
     for (has_twin, id) in [(false, "uid-1"), (true, "uid-2")] {
         let mut world = World::anew("replicas: 1");
-        (world.seen.recovery.has_twin, world.old().version) = (has_twin, "v1.34.1+k0s.0".into());
+        (world.observed.recovery.has_twin, world.old().version) = (has_twin, "v1.34.1+k0s.0".into());
         world.old().endpoint = Some("api.example.com:443".into());
         if has_twin {
             world.rounds(4);
@@ -202,11 +204,11 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
             "Restored",
             if has_twin { "its own CAs" } else { "use api.example.com:443, but" },
         );
-        assert_eq!(world.seen.data_record().unwrap().id, id);
-        assert!(world.seen.pods[0].fact.image.ends_with("v1.34.1-k0s.0"));
-        world.seen.config_maps.retain(|map| map.fact.data.is_none());
+        assert_eq!(world.observed.data_record().unwrap().id, id);
+        assert!(world.observed.pods[0].fact.image.ends_with("v1.34.1-k0s.0"));
+        world.observed.config_maps.retain(|map| map.fact.data.is_none());
         let config =
-            applied(&world.seen, ("ConfigMap", "kmc-two-config")).to_string().replace(['\\', '"'], "");
+            applied(&world.observed, ("ConfigMap", "kmc-two-config")).to_string().replace(['\\', '"'], "");
         assert!(config.contains("etcdPrefix: one"), "{config}");
     }
 }
@@ -215,13 +217,13 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
 fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
     for keeps_identity in [false, true] {
         let mut world = World::anew("replicas: 1");
-        world.seen.recovery.has_twin = true;
+        world.observed.recovery.has_twin = true;
         world.rounds(4);
         let offered = plan(&world.observed()).status.unwrap().restore.unwrap();
         world.restore("old");
         if keeps_identity {
             let value = offered.confirmation_to_keep_identity.unwrap();
-            world.seen.origin.annotations.insert(api::backup::REINITIALIZE.to_owned(), value);
+            world.observed.origin.annotations.insert(api::backup::REINITIALIZE.to_owned(), value);
         }
         let mut was_separated = false;
         for _ in 0..16 {
@@ -233,7 +235,7 @@ fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
             world.rounds(1);
         }
         world.says("Restoring", "Restored", "");
-        let ca = world.seen.secret("two-ca").unwrap().fact.certificate.clone().unwrap();
+        let ca = world.observed.secret("two-ca").unwrap().fact.certificate.clone().unwrap();
         assert_eq!((ca == "digest of one-ca", was_separated), (keeps_identity, !keeps_identity), "{ca}");
     }
 }
@@ -243,8 +245,8 @@ fn a_copy_of_a_former_volume_does_not_let_a_new_cluster_start_empty() {
     for (name, reuse) in [("etcd-data-kmc-two-etcd-0-copy", true), ("copy-of-kmc-two-etcd-0", false)] {
         let mut world = World::anew("replicas: 1");
         let copy = world.new_claim(name);
-        world.seen.claims.push(copy);
-        world.seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), reuse.to_string());
+        world.observed.claims.push(copy);
+        world.observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), reuse.to_string());
         world.rounds(16);
         world.says("Restoring", "Restored", "");
     }
@@ -254,21 +256,21 @@ fn a_copy_of_a_former_volume_does_not_let_a_new_cluster_start_empty() {
 fn h91_a_restore_asks_for_no_pvc_that_it_would_not_use() {
     let mut world = World::new(ETCD);
     let stranger = world.new_claim("etcd-data-kmc-one-etcd-4");
-    world.seen.claims.push(stranger.clone());
+    world.observed.claims.push(stranger.clone());
     world.restore("old");
     world.rounds(20);
     world.says("Restoring", "Restored", "");
-    assert!(world.seen.claims.contains(&stranger));
+    assert!(world.observed.claims.contains(&stranger));
 }
 
 #[test]
 fn a_new_cluster_that_cannot_be_restored_does_not_start_empty() {
     for (spec, reason) in [(SQLITE, "Refused"), (ETCD, "WaitingForSnapshot")] {
         let mut world = World::anew(spec);
-        world.seen.recovery.snapshots.clear();
+        world.observed.recovery.snapshots.clear();
         world.rounds(4);
         world.says("Restoring", reason, "");
-        assert_eq!(world.seen.sets().count(), 0);
+        assert_eq!(world.observed.sets().count(), 0);
     }
 }
 
@@ -276,7 +278,7 @@ fn a_new_cluster_that_cannot_be_restored_does_not_start_empty() {
 fn h93_a_move_there_and_back_and_a_cancelled_one_lose_no_write() {
     for spec in [ETCD, ON_CLAIM] {
         let mut world = World::new(spec);
-        world.seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+        world.observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
         for trip in ["cancelled", "there", "back"] {
             world.write();
             assert!(!world.moves());
@@ -302,9 +304,9 @@ fn after_a_move_restored_names_the_final_snapshot_until_the_next_restore() {
     world.restore("old");
     world.rounds(20);
     world.hibernate(true);
-    let last = world.seen.saved_as().unwrap().to_owned();
+    let last = world.observed.saved_as().unwrap().to_owned();
     assert!(world.moves());
-    world.seen.recovery.passed_over = Some("another has newer data".into());
+    world.observed.recovery.passed_over = Some("another has newer data".into());
     for hibernates in [true, false] {
         world.hibernate(hibernates);
         let message = world.condition("Restoring").unwrap().message;
@@ -319,9 +321,9 @@ fn after_a_move_restored_names_the_final_snapshot_until_the_next_restore() {
 fn a_cluster_that_moves_back_without_having_woken_takes_its_volumes_back() {
     let mut world = World::new(ETCD);
     world.hibernate(true);
-    world.seen.origin.annotations.clear();
+    world.observed.origin.annotations.clear();
     assert!(world.moves() && world.moves());
-    world.seen.spec.hibernate = None;
+    world.observed.spec.hibernate = None;
     for _ in 0..5 {
         world.rounds(1);
         assert_ne!(world.condition("EtcdHealthy").unwrap().reason, "QuorumLost");
@@ -336,7 +338,7 @@ fn a_volume_that_is_lost_before_its_first_start_can_be_restored_again() {
     world.restore("old");
     assert!((0..20).any(|_| {
         world.rounds(1);
-        world.seen.data_phase() == DataPhase::Starting
+        world.observed.data_phase() == DataPhase::Starting
     }));
     world.lose_volumes();
     world.rounds(3);
@@ -349,42 +351,44 @@ fn a_volume_that_is_lost_before_its_first_start_can_be_restored_again() {
 fn a_pod_that_does_not_end_holds_up_the_restore_and_its_node_is_named() {
     let mut world = World::new(ETCD);
     world.cut_off.insert("kmc-one-etcd-1".into());
-    world.seen.etcd_pods[1].fact.ending = Some(("far".into(), world.seen.now));
+    world.observed.etcd_pods[1].fact.ending = Some(("far".into(), world.observed.now));
     world.restore("old");
     world.rounds(12);
     world.says("Restoring", "Stopping", "if node far is unreachable");
-    assert_eq!(world.seen.claims.len(), 3);
+    assert_eq!(world.observed.claims.len(), 3);
 }
 
 #[test]
 fn h92_a_hibernation_asks_for_its_final_snapshot_for_ten_minutes() {
     let mut world = World::new(ETCD);
-    world.seen.spec.hibernate = Some(true);
+    world.observed.spec.hibernate = Some(true);
     for _ in 0..24 {
         world.reconcile(usize::MAX);
         world.kubernetes();
         world.finish_work(false);
-        world.seen.now += SignedDuration::from_secs(30);
+        world.observed.now += SignedDuration::from_secs(30);
     }
     world.says("ReadyToMove", "NoFinalSnapshot", "BackupReady");
-    assert!(world.seen.etcd_pods.is_empty() && world.seen.recovery.snapshots.len() > 4 && !world.moves());
+    assert!(
+        world.observed.etcd_pods.is_empty() && world.observed.recovery.snapshots.len() > 4 && !world.moves()
+    );
 }
 
 #[test]
 fn a_move_needs_its_secrets_and_keeps_the_volumes_of_its_source() {
     let mut world = World::new(&format!("{ETCD}\nstorage: {{etcd: {{autoDeletePVCs: true}}}}"));
-    world.seen.recovery.unmovable = Some(vec!["key".into()]);
+    world.observed.recovery.unmovable = Some(vec!["key".into()]);
     world.hibernate(true);
     world.says("ReadyToMove", "NotPrepared", "kubectl label secret -n ns key");
-    assert!(!world.moves() && retention::kept(&world.seen).count() == 0);
+    assert!(!world.moves() && retention::kept(&world.observed).count() == 0);
     world
-        .seen
+        .observed
         .origin
         .annotations
         .insert(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE.into(), String::new());
-    assert_eq!(retention::kept(&world.seen).count(), 3);
-    (world.seen.spec.hibernate, world.seen.recovery.is_paused) = (None, true);
-    assert_eq!(effects(&plan(&world.seen)), [""; 0]);
+    assert_eq!(retention::kept(&world.observed).count(), 3);
+    (world.observed.spec.hibernate, world.observed.recovery.is_paused) = (None, true);
+    assert_eq!(effects(&plan(&world.observed)), [""; 0]);
 }
 
 #[test]
@@ -400,8 +404,11 @@ fn h94_new_cas_are_completed_once_and_get_a_final_snapshot_of_their_own() {
         assert_eq!(world.bucket.len(), if wakes_early { 2 } else { 3 });
         world.hibernate(false);
         world.says("CertificatesAvailable", "Created", "");
-        let value = world.seen.origin.annotations.get(REPLACE_CAS);
-        assert_eq!(world.seen.secrets.iter().filter(|it| it.fact.certificate.as_ref() == value).count(), 4);
+        let value = world.observed.origin.annotations.get(REPLACE_CAS);
+        assert_eq!(
+            world.observed.secrets.iter().filter(|it| it.fact.certificate.as_ref() == value).count(),
+            4
+        );
         world.restore("old");
         world.says("Restoring", "Refused", "into a new cluster");
     }
@@ -410,32 +417,32 @@ fn h94_new_cas_are_completed_once_and_get_a_final_snapshot_of_their_own() {
 #[test]
 fn h94_a_ca_of_the_user_is_never_overwritten() {
     let mut world = World::new(ETCD);
-    (world.seen.secrets[0].controller, world.seen.secrets[0].labels) = (None, [].into());
-    world.seen.secrets[0].fact.public_key = Some("leaked".into());
+    (world.observed.secrets[0].controller, world.observed.secrets[0].labels) = (None, [].into());
+    world.observed.secrets[0].fact.public_key = Some("leaked".into());
     world.hibernate(true);
     world.says("CertificatesAvailable", "Created", "your own Secrets one-ca");
-    world.seen.secrets[0].fact.certificate = Some("theirs".into());
+    world.observed.secrets[0].fact.certificate = Some("theirs".into());
     assert!(!world.confirm("CertificatesAvailable", REPLACE_CAS), "a new certificate is not enough");
-    world.seen.secrets[0].fact.public_key = Some("new".into());
+    world.observed.secrets[0].fact.public_key = Some("new".into());
     assert!(world.confirm("CertificatesAvailable", REPLACE_CAS));
     world.rounds(6);
     world.says("CertificatesAvailable", "Created", "");
-    assert_eq!(world.seen.secrets[0].fact.certificate.as_deref(), Some("theirs"));
+    assert_eq!(world.observed.secrets[0].fact.certificate.as_deref(), Some("theirs"));
 }
 
 #[test]
 fn h94_every_ca_of_the_user_must_be_new() {
     let mut world = World::new(ETCD);
-    for secret in &mut world.seen.secrets[..2] {
+    for secret in &mut world.observed.secrets[..2] {
         (secret.controller, secret.labels) = (None, [].into());
     }
     world.hibernate(true);
-    world.seen.secrets[0].fact.certificate = Some("first".into());
+    world.observed.secrets[0].fact.certificate = Some("first".into());
     world.rounds(1);
-    let unchanged = format!("your own Secrets {}", world.seen.secrets[1].name);
+    let unchanged = format!("your own Secrets {}", world.observed.secrets[1].name);
     assert!(world.condition("CertificatesAvailable").unwrap().message.contains(&unchanged));
     assert!(!world.confirm("CertificatesAvailable", REPLACE_CAS));
-    world.seen.secrets[1].fact.certificate = Some("second".into());
+    world.observed.secrets[1].fact.certificate = Some("second".into());
     assert!(world.confirm("CertificatesAvailable", REPLACE_CAS));
 }
 
@@ -456,12 +463,12 @@ fn backup_and_restore_restart_nothing_and_only_a_backup_admits_jobs_to_etcd() {
     let before = settled(&spec);
     let after = changed(before.clone(), &format!("{spec}\n{BACKUP}\nrestore: {{snapshot: old}}"));
     assert_eq!((&after.etcd, &after.control_plane), (&before.etcd, &before.control_plane));
-    for (seen, has_backup) in [(before, false), (after, true)] {
+    for (observed, has_backup) in [(before, false), (after, true)] {
         assert_eq!(
-            applied(&seen, ("NetworkPolicy", "kmc-one-etcd")).to_string().contains(snapshot_jobs::LABEL),
+            applied(&observed, ("NetworkPolicy", "kmc-one-etcd")).to_string().contains(snapshot_jobs::LABEL),
             has_backup
         );
-        assert_eq!(applied(&seen, ("ConfigMap", "kmc-one-data")).is_object(), has_backup);
+        assert_eq!(applied(&observed, ("ConfigMap", "kmc-one-data")).is_object(), has_backup);
     }
 }
 

@@ -14,27 +14,30 @@ use crate::cluster::stays_in_management_cluster;
 #[test]
 fn h130_without_the_rights_for_jobs_a_hibernation_waits_for_no_snapshot() {
     let mut world = World::new(ETCD);
-    world.seen.recovery.jobs_are_forbidden = true;
+    world.observed.recovery.jobs_are_forbidden = true;
     assert_eq!(plan(&world.observed()).next, Next::In(std::time::Duration::from_secs(30)));
-    world.seen.spec.hibernate = Some(true);
+    world.observed.spec.hibernate = Some(true);
     world.rounds(8);
-    assert!(world.seen.pods.is_empty() && world.seen.etcd_pods.is_empty());
-    assert_eq!((world.seen.data_phase(), world.seen.recovery.snapshots.len()), (DataPhase::Serving, 1));
+    assert!(world.observed.pods.is_empty() && world.observed.etcd_pods.is_empty());
+    assert_eq!(
+        (world.observed.data_phase(), world.observed.recovery.snapshots.len()),
+        (DataPhase::Serving, 1)
+    );
 }
 
 #[test]
 fn s12_a_snapshot_is_requested_in_the_management_cluster_and_the_record_of_the_data_is_not() {
     let mut world = World::new(ETCD);
-    world.seen.config_maps.retain(|map| map.fact.data.is_none());
+    world.observed.config_maps.retain(|map| map.fact.data.is_none());
     let record = plan(&world.observed()).independent.pop().unwrap();
-    world.seen.hosting = Hosting::Reached;
+    world.observed.hosting = Hosting::Reached;
     let request = Effect::create(snapshot_access::request("ns", "last", "one", FINAL));
-    assert_eq!([request, record].map(|it| stays_in_management_cluster(&world.seen, &it)), [true, false]);
+    assert_eq!([request, record].map(|it| stays_in_management_cluster(&world.observed, &it)), [true, false]);
 }
 
 #[test]
 fn a_cluster_whose_hosting_cluster_does_not_answer_may_be_the_original_of_its_snapshots() {
-    let mut snapshot = World::new(ETCD).seen.recovery.snapshots.remove("old").unwrap();
+    let mut snapshot = World::new(ETCD).observed.recovery.snapshots.remove("old").unwrap();
     snapshot.spec.cluster_name = "one".into();
     for (name, uid, data_id, expected) in [
         ("one", "moved", None, true),
@@ -56,8 +59,8 @@ fn s12_an_outage_keeps_the_condition_of_a_restore() {
     world.restore("old");
     world.rounds(20);
     let before = plan(&world.observed()).conditions;
-    let stored = reconcile::stored_conditions(&before, &serde_json::json!({}), None, world.seen.now);
-    world.seen.status.conditions = serde_json::from_value(stored).unwrap();
-    world.seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    let stored = reconcile::stored_conditions(&before, &serde_json::json!({}), None, world.observed.now);
+    world.observed.status.conditions = serde_json::from_value(stored).unwrap();
+    world.observed.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
     world.says("Restoring", "Restored", "Snapshot old");
 }

@@ -20,10 +20,11 @@ fn rotated(mut it: KeyWorld) -> KeyWorld {
     it
 }
 
-fn changes_nothing(seen: &Observed) -> bool {
-    let next = plan(seen);
+fn changes_nothing(observed: &Observed) -> bool {
+    let next = plan(observed);
     !next.disruptive
-        && after(seen.clone(), &next).control_plane.unwrap().fact == seen.control_plane.as_ref().unwrap().fact
+        && after(observed.clone(), &next).control_plane.unwrap().fact
+            == observed.control_plane.as_ref().unwrap().fact
 }
 
 #[test]
@@ -54,17 +55,18 @@ fn a_key_secret_that_is_lost_or_outdated_restarts_nothing() {
 #[test]
 fn a_spec_without_the_field_is_invalid_and_as_the_last_valid_one_keeps_the_keys() {
     let mut it = rotated(KeyWorld::new(ON_CLAIM));
-    it.world.seen.spec.secrets_encryption = None;
+    it.world.observed.spec.secrets_encryption = None;
     assert!(it.says("Reconciled").contains("cannot be lowered or removed; set it to 1"));
-    it.world.seen.followed = last_valid(Vec::new());
+    it.world.observed.followed = last_valid(Vec::new());
     assert!(it.says(TYPE).starts_with("Encrypted") && changes_nothing(&it.observed()));
 }
 
 #[test]
 fn sqlite_on_an_empty_dir_is_not_encrypted_later() {
-    let seen = Observed { spec: with_spec(&[SQLITE, ON].concat()).spec, ..settled(SQLITE) };
+    let observed = Observed { spec: with_spec(&[SQLITE, ON].concat()).spec, ..settled(SQLITE) };
     assert!(
-        condition(&plan(&seen), "Reconciled").message.contains("only at creation") && changes_nothing(&seen)
+        condition(&plan(&observed), "Reconciled").message.contains("only at creation")
+            && changes_nothing(&observed)
     );
 }
 
@@ -76,68 +78,69 @@ fn a_restored_cluster_stays_down_while_its_template_lacks_the_keys() {
     let mut it = rotated(it);
     it.world.restore("old");
     assert!(it.reaches("Restoring", "Starting"));
-    let version = it.world.seen.spec.version.replace("v1.39.0+k0s.0".into());
-    it.world.seen.status.version.clone_from(&version);
+    let version = it.world.observed.spec.version.replace("v1.39.0+k0s.0".into());
+    it.world.observed.status.version.clone_from(&version);
     assert!(it.reaches("Available", "Hibernated") && it.says("Available").contains("former keyring"));
-    it.world.seen.spec.version = version;
+    it.world.observed.spec.version = version;
     assert!(it.reaches(TYPE, "Encrypted"));
     assert_eq!(it.world.violation, None);
 }
 
 #[test]
 fn the_keys_are_deleted_only_with_the_data() {
-    let mut seen = rotated(KeyWorld::new(ETCD)).observed();
-    (seen.deleting, seen.control_plane, seen.etcd) = (true, None, None);
-    let deletes = |seen: &Observed| effects(&plan(seen)).contains(&"delete Secret one-encryption".to_owned());
-    assert!(!deletes(&seen) && effects(&plan(&seen)).concat().contains(encryption::KEEP));
-    seen.spec.storage = serde_json::from_value(json!({"etcd": {"autoDeletePVCs": true}})).unwrap();
-    assert!(deletes(&seen));
-    let mut inherited = seen.clone();
+    let mut observed = rotated(KeyWorld::new(ETCD)).observed();
+    (observed.deleting, observed.control_plane, observed.etcd) = (true, None, None);
+    let deletes =
+        |observed: &Observed| effects(&plan(observed)).contains(&"delete Secret one-encryption".to_owned());
+    assert!(!deletes(&observed) && effects(&plan(&observed)).concat().contains(encryption::KEEP));
+    observed.spec.storage = serde_json::from_value(json!({"etcd": {"autoDeletePVCs": true}})).unwrap();
+    assert!(deletes(&observed));
+    let mut inherited = observed.clone();
     inherited.secrets.last_mut().unwrap().annotations.insert(encryption::KEEP.into(), "true".into());
     assert!(!deletes(&inherited));
-    seen.origin.uid = "of a successor that has refused these PVCs".into();
-    assert!(!deletes(&seen));
+    observed.origin.uid = "of a successor that has refused these PVCs".into();
+    assert!(!deletes(&observed));
 }
 
 #[test]
 fn the_right_keys_replace_those_with_which_a_cluster_has_never_served() {
-    let mut seen = exposed(with_keys(with_spec(&[ON_CLAIM, ON].concat())));
+    let mut observed = exposed(with_keys(with_spec(&[ON_CLAIM, ON].concat())));
     for key in [1, 2] {
         let ring = Change::Create(Start::Empty, 1).apply(None, [key; 32]).fact().clone();
         let fact = SecretFact { keyring: Some(Box::new(ring.clone())), ..SecretFact::default() };
-        seen.secrets.retain(|it| it.name != "one-encryption");
-        seen.secrets.push(named(&seen, "one-encryption", fact));
-        seen = reconciled(seen);
-        assert!(condition(&plan(&seen), TYPE).message.ends_with("latest Secret one-encryption"));
-        assert!(seen.control_plane.as_ref().unwrap().fact.template.contains(&ring.stamp()));
+        observed.secrets.retain(|it| it.name != "one-encryption");
+        observed.secrets.push(named(&observed, "one-encryption", fact));
+        observed = reconciled(observed);
+        assert!(condition(&plan(&observed), TYPE).message.ends_with("latest Secret one-encryption"));
+        assert!(observed.control_plane.as_ref().unwrap().fact.template.contains(&ring.stamp()));
     }
 }
 
 #[test]
 fn another_secret_of_that_name_matters_only_with_the_field() {
-    let mut seen = settled(ETCD);
-    seen.secrets.push(named(&seen, "one-encryption", SecretFact::default()));
-    assert_eq!(plan(&seen).conditions, plan(&settled(ETCD)).conditions);
-    seen.spec = with_spec(&[ETCD, ON].concat()).spec;
-    assert!(condition(&plan(&seen), "Reconciled").reason == "InvalidSpec" && changes_nothing(&seen));
+    let mut observed = settled(ETCD);
+    observed.secrets.push(named(&observed, "one-encryption", SecretFact::default()));
+    assert_eq!(plan(&observed).conditions, plan(&settled(ETCD)).conditions);
+    observed.spec = with_spec(&[ETCD, ON].concat()).spec;
+    assert!(condition(&plan(&observed), "Reconciled").reason == "InvalidSpec" && changes_nothing(&observed));
 }
 
 #[test]
 fn no_step_is_taken_while_a_snapshot_is_pending() {
     let mut it = rotated(KeyWorld::new(ON_CLAIM));
     it.raise();
-    let mut seen = it.observed();
-    assert!(!changes_nothing(&seen));
-    seen.recovery.pending = Some("nightly".into());
-    assert!(condition(&plan(&seen), TYPE).reason == "WaitingForSnapshot" && changes_nothing(&seen));
+    let mut observed = it.observed();
+    assert!(!changes_nothing(&observed));
+    observed.recovery.pending = Some("nightly".into());
+    assert!(condition(&plan(&observed), TYPE).reason == "WaitingForSnapshot" && changes_nothing(&observed));
 }
 
 #[test]
 fn a_cluster_that_inherits_several_keys_rewrites_its_secrets() {
     let ring = rotated(rotated(KeyWorld::new(ON_CLAIM))).ring.unwrap();
-    let mut seen = exposed(with_keys(with_spec(&[ON_CLAIM, &ON.replace('1', "2")].concat())));
+    let mut observed = exposed(with_keys(with_spec(&[ON_CLAIM, &ON.replace('1', "2")].concat())));
     let fact = SecretFact { keyring: Some(Box::new(ring.fact().clone())), ..SecretFact::default() };
-    seen.secrets.push(named(&seen, "one-encryption", fact));
-    let all = effects(&plan(&seen));
+    observed.secrets.push(named(&observed, "one-encryption", fact));
+    let all = effects(&plan(&observed));
     assert!(all.contains(&"ChangeKeyring(Reopen)".to_owned()), "{all:?}");
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 use super::world::World;
 use crate::cluster::act::Action;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, SecretFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact, SecretFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::keyring::{KEYS, stamp};
 use crate::cluster::plan::plan;
@@ -28,7 +28,7 @@ pub struct KeyWorld {
     sealed: BTreeMap<String, Option<Keyring>>,
 }
 
-fn keys_of(pod: &Seen<PodFact>) -> impl Iterator<Item = &str> {
+fn keys_of(pod: &Object<PodFact>) -> impl Iterator<Item = &str> {
     pod.annotation(KEYS).unwrap_or(Keyring::PLAIN).split(',')
 }
 
@@ -41,24 +41,26 @@ impl KeyWorld {
     }
 
     pub fn raise(&mut self) {
-        let generation = rotation::generation(&self.world.seen).unwrap_or_default() + 1;
-        self.world.seen.spec.secrets_encryption =
+        let generation = rotation::generation(&self.world.observed).unwrap_or_default() + 1;
+        self.world.observed.spec.secrets_encryption =
             serde_json::from_value(json!({"keyGeneration": generation})).unwrap();
     }
 
     pub fn observed(&self) -> Observed {
-        let mut seen = self.world.observed();
-        seen.secrets.extend(self.ring.as_ref().map(|ring| Seen {
+        let mut observed = self.world.observed();
+        observed.secrets.extend(self.ring.as_ref().map(|ring| Object {
             name: "one-encryption".into(),
             fact: SecretFact { keyring: Some(Box::new(ring.fact().clone())), ..SecretFact::default() },
-            ..Seen::default()
+            ..Object::default()
         }));
-        let restored =
-            seen.data_record().and_then(|it| it.snapshot.as_deref()).or(seen.spec.snapshot_to_restore());
-        seen.recovery.keyring = restored.and_then(|name| self.opened(name)).map(|it| it.fact().clone());
-        let pending = seen.recovery.snapshots.iter().find(|(_, it)| it.is_pending());
-        seen.recovery.pending = pending.map(|it| it.0.clone());
-        seen
+        let restored = observed
+            .data_record()
+            .and_then(|it| it.snapshot.as_deref())
+            .or(observed.spec.snapshot_to_restore());
+        observed.recovery.keyring = restored.and_then(|name| self.opened(name)).map(|it| it.fact().clone());
+        let pending = observed.recovery.snapshots.iter().find(|(_, it)| it.is_pending());
+        observed.recovery.pending = pending.map(|it| it.0.clone());
+        observed
     }
 
     fn opened(&self, snapshot: &str) -> Option<&Keyring> {
@@ -72,19 +74,19 @@ impl KeyWorld {
     }
 
     pub fn reconcile(&mut self) {
-        let seen = self.observed();
-        for effect in plan(&seen).all_effects() {
-            self.carry_out(effect, &seen);
+        let observed = self.observed();
+        for effect in plan(&observed).all_effects() {
+            self.carry_out(effect, &observed);
         }
-        if let Some(record) = self.world.seen.data_record()
-            && (seen.data_phase(), record.phase) == (DataPhase::Replacing, DataPhase::Starting)
+        if let Some(record) = self.world.observed.data_record()
+            && (observed.data_phase(), record.phase) == (DataPhase::Replacing, DataPhase::Starting)
         {
             self.needed = self.copies[record.snapshot.as_ref().unwrap()].clone();
         }
         self.follow_snapshots();
     }
 
-    fn carry_out(&mut self, effect: &Effect<Action>, seen: &Observed) {
+    fn carry_out(&mut self, effect: &Effect<Action>, observed: &Observed) {
         let key = self.world.number().to_be_bytes().repeat(8).try_into().unwrap();
         match effect {
             Effect::Act(Action::ChangeKeyring(change)) => {
@@ -93,10 +95,10 @@ impl KeyWorld {
             Effect::Act(Action::RewriteSecrets(pass)) => {
                 let Some(writer) = self.writers().pop_first() else { return };
                 self.needed = [writer].into();
-                self.world.seen.rewrite = Progress::complete(pass);
+                self.world.observed.rewrite = Progress::complete(pass);
             }
             Effect::Act(Action::RestoreKeys(snapshot)) => {
-                let generation = rotation::generation(seen).unwrap();
+                let generation = rotation::generation(observed).unwrap();
                 self.ring =
                     Some(encryption::restored(self.ring.clone(), self.opened(snapshot), generation, key));
             }
@@ -106,28 +108,28 @@ impl KeyWorld {
 
     /// Also pods that are not Ready may write.
     fn writers(&self) -> BTreeSet<String> {
-        let pods = self.world.seen.pods.iter();
+        let pods = self.world.observed.pods.iter();
         pods.filter_map(|pod| keys_of(pod).next()).map(str::to_owned).collect()
     }
 
     /// Pods start, and all of them write.
     pub fn kubernetes(&mut self) {
-        let known: Vec<_> = self.world.seen.pods.iter().map(|pod| pod.uid.clone()).collect();
-        self.world.seen.now += SignedDuration::from_secs(10);
+        let known: Vec<_> = self.world.observed.pods.iter().map(|pod| pod.uid.clone()).collect();
+        self.world.observed.now += SignedDuration::from_secs(10);
         self.world.kubernetes();
-        let seen = &mut self.world.seen;
-        for pod in seen.pods.iter_mut().filter(|pod| !known.contains(&pod.uid)) {
-            let set = &seen.control_plane.as_ref().unwrap().fact;
+        let observed = &mut self.world.observed;
+        for pod in observed.pods.iter_mut().filter(|pod| !known.contains(&pod.uid)) {
+            let set = &observed.control_plane.as_ref().unwrap().fact;
             pod.annotations.insert(KEYS.into(), stamp(&set.template()).into());
         }
         self.needed.extend(self.writers());
         let reads = |pod| self.needed.iter().all(|name| keys_of(pod).any(|it| it == name));
-        let all_read = self.world.seen.pods.iter().all(reads);
+        let all_read = self.world.observed.pods.iter().all(reads);
         self.world.require(all_read, "an API server lacks a key");
     }
 
     pub fn follow_snapshots(&mut self) {
-        for (name, snapshot) in self.world.seen.recovery.snapshots.clone() {
+        for (name, snapshot) in self.world.observed.recovery.snapshots.clone() {
             let needed = self.copies.entry(name.clone()).or_insert_with(|| self.needed.clone());
             if snapshot.spec.stored.is_some() {
                 let sealed = self.sealed.entry(name).or_insert_with(|| self.ring.clone()).clone();

@@ -11,7 +11,7 @@ use super::super::world::{after, kind, named, with_keys};
 use super::world::World;
 use crate::cluster::act::Action;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{self, Seen};
+use crate::cluster::model::facts::{self, Object};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
@@ -21,10 +21,10 @@ use crate::cluster::rules::spec::validation;
 
 impl World {
     pub fn observed(&self) -> Observed {
-        let mut seen = self.seen.clone();
+        let mut observed = self.observed.clone();
         let keys = snapshot_format::PURPOSES.map(|ca| (ca.to_owned(), format!("digest of one-{ca}")));
-        seen.recovery.keys.get_or_insert(Ok(keys.into()));
-        seen
+        observed.recovery.keys.get_or_insert(Ok(keys.into()));
+        observed
     }
 
     pub fn condition(&self, type_: &str) -> Option<Condition> {
@@ -40,9 +40,9 @@ impl World {
 
     /// What `kubectl k0smotron restore` does.
     pub fn restore(&mut self, snapshot: &str) {
-        self.seen.spec.restore = Some(Restore { snapshot: Some(snapshot.to_owned()) });
+        self.observed.spec.restore = Some(Restore { snapshot: Some(snapshot.to_owned()) });
         if let Some(value) = plan(&self.observed()).status.and_then(|it| it.restore?.confirmation) {
-            self.seen.origin.annotations.insert(REINITIALIZE.to_owned(), value);
+            self.observed.origin.annotations.insert(REINITIALIZE.to_owned(), value);
             self.confirmed.insert(snapshot.to_owned());
         }
     }
@@ -51,13 +51,13 @@ impl World {
     pub fn confirm(&mut self, type_: &str, key: &str) -> bool {
         let message = self.condition(type_).map_or_default(|it| it.message);
         let value = message.split_once(&format!("{key}=")).map(|(_, value)| value.to_owned());
-        value.map(|value| self.seen.origin.annotations.insert(key.to_owned(), value)).is_some()
+        value.map(|value| self.observed.origin.annotations.insert(key.to_owned(), value)).is_some()
     }
 
     /// The user deletes the PVCs that the status names.
     pub fn delete_named_claims(&mut self) {
         let asked = plan(&self.observed()).status.and_then(|it| it.restore).unwrap_or_default();
-        self.seen.claims.retain(|claim| asked.awaited_deletions.iter().all(|it| it.uid != claim.uid));
+        self.observed.claims.retain(|claim| asked.awaited_deletions.iter().all(|it| it.uid != claim.uid));
     }
 
     /// A reconcile that is killed after so many effects.
@@ -68,20 +68,24 @@ impl World {
     }
 
     pub fn carry_out(&mut self, effect: &Effect<Action>) {
-        let seen = &mut self.seen;
+        let observed = &mut self.observed;
         match effect {
             Effect::Apply(map) if kind(map) == "ConfigMap" && map.name_any().ends_with("-data") => {
-                seen.config_maps.push(named(seen, &map.name_any(), facts::config_map(*map.clone()).unwrap()));
+                observed.config_maps.push(named(
+                    observed,
+                    &map.name_any(),
+                    facts::config_map(*map.clone()).unwrap(),
+                ));
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "ConfigMap" => {
                 let blocks = patch["metadata"]["annotations"][ANNOTATION_BLOCK_MOVE].is_string();
                 self.record(DataRecord::parse(&patch["data"]).unwrap(), blocks);
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "StatefulSet" => {
-                let set = seen
+                let set = observed
                     .etcd
                     .iter_mut()
-                    .chain(&mut seen.control_plane)
+                    .chain(&mut observed.control_plane)
                     .find(|it| it.name == what.name)
                     .unwrap();
                 set.fact.replicas =
@@ -93,7 +97,7 @@ impl World {
             Effect::Patch { what, patch, .. }
                 if let Some(mark) = patch["metadata"]["annotations"][DATA_MARK].as_str() =>
             {
-                let claim = seen.claims.iter_mut().find(|it| it.name == what.name).unwrap();
+                let claim = observed.claims.iter_mut().find(|it| it.name == what.name).unwrap();
                 claim.annotations.insert(DATA_MARK.to_owned(), mark.to_owned());
             }
             Effect::Patch { what, .. } if what.resource.kind == "PersistentVolumeClaim" => {
@@ -103,13 +107,13 @@ impl World {
             Effect::Create(snapshot) if kind(snapshot) == "Snapshot" => self.request(&snapshot.name_any()),
             Effect::Create(claim) => {
                 let claim =
-                    Seen { annotations: claim.annotations().clone(), ..self.new_claim(&claim.name_any()) };
-                self.seen.claims.push(claim);
+                    Object { annotations: claim.annotations().clone(), ..self.new_claim(&claim.name_any()) };
+                self.observed.claims.push(claim);
             }
             Effect::Delete { uid, .. } => {
-                seen.claims.retain(|it| it.uid != *uid);
-                seen.pods.retain(|it| it.uid != *uid || self.cut_off.contains(&it.name));
-                seen.etcd_pods.retain(|it| it.uid != *uid || self.cut_off.contains(&it.name));
+                observed.claims.retain(|it| it.uid != *uid);
+                observed.pods.retain(|it| it.uid != *uid || self.cut_off.contains(&it.name));
+                observed.etcd_pods.retain(|it| it.uid != *uid || self.cut_off.contains(&it.name));
                 let is_saved = self
                     .volumes
                     .get(uid)
@@ -118,7 +122,7 @@ impl World {
             }
             Effect::Act(Action::StartJob(job)) => {
                 let outcome = Outcome::Running { message: String::new(), look_again: None };
-                seen.recovery.jobs.push(JobFact {
+                observed.recovery.jobs.push(JobFact {
                     name: job.name.clone(),
                     uid: String::new(),
                     outcome,
@@ -126,34 +130,38 @@ impl World {
                 });
                 self.jobs.insert(job.name.clone(), job.clone());
             }
-            Effect::Act(Action::RemoveJob(name, _)) => seen.recovery.jobs.retain(|job| job.name != *name),
+            Effect::Act(Action::RemoveJob(name, _)) => observed.recovery.jobs.retain(|job| job.name != *name),
             Effect::Act(Action::RestoreKeys(snapshot)) => {
-                let is_copy = request::is_copy(seen, snapshot);
-                *seen = with_keys(seen.clone());
-                for digest in
-                    seen.secrets.iter_mut().filter_map(|it| it.fact.certificate.as_mut()).filter(|_| !is_copy)
+                let is_copy = request::is_copy(observed, snapshot);
+                *observed = with_keys(observed.clone());
+                for digest in observed
+                    .secrets
+                    .iter_mut()
+                    .filter_map(|it| it.fact.certificate.as_mut())
+                    .filter(|_| !is_copy)
                 {
-                    *digest = digest.replace(&seen.origin.name, "one");
+                    *digest = digest.replace(&observed.origin.name, "one");
                 }
             }
             Effect::Act(Action::SeparateCopy) => {
-                seen.config_maps.iter_mut().find_map(|it| it.fact.data.as_mut()).unwrap().copied_at = None;
+                observed.config_maps.iter_mut().find_map(|it| it.fact.data.as_mut()).unwrap().copied_at =
+                    None;
             }
             Effect::Act(Action::MakeKeys { cas, .. }) => self.require(cas.is_empty(), "a CA is generated"),
             // It is killed after the first.
             Effect::Act(Action::ReplaceCas) => {
-                let wanted = validation::wanted(seen).unwrap();
+                let wanted = validation::wanted(observed).unwrap();
                 let (name, mark) = (
-                    wanted.certificate_secret(new_cas::outdated(seen, &wanted)[0]),
-                    new_cas::confirmation(seen),
+                    wanted.certificate_secret(new_cas::outdated(observed, &wanted)[0]),
+                    new_cas::confirmation(observed),
                 );
-                let secret = seen.secrets.iter_mut().find(|it| it.name == name).unwrap();
+                let secret = observed.secrets.iter_mut().find(|it| it.name == name).unwrap();
                 secret.fact.certificate.clone_from(&mark);
                 secret.annotations.insert(REPLACE_CAS.to_owned(), mark.unwrap());
             }
             _ => {
-                *seen = after(
-                    std::mem::take(seen),
+                *observed = after(
+                    std::mem::take(observed),
                     &Plan { effects: vec![effect.clone()], ..Plan::nothing("", "") },
                 );
             }
@@ -161,17 +169,17 @@ impl World {
     }
 
     fn label(&mut self, claim: &str) {
-        let claim = self.seen.claims.iter_mut().find(|it| it.name == claim).unwrap();
-        claim.labels.insert(CLUSTER_UID.to_owned(), self.seen.origin.uid.clone());
+        let claim = self.observed.claims.iter_mut().find(|it| it.name == claim).unwrap();
+        claim.labels.insert(CLUSTER_UID.to_owned(), self.observed.origin.uid.clone());
     }
 
     fn record(&mut self, record: DataRecord, blocks_move: bool) {
-        let ends = self.seen.data_phase() == DataPhase::Replacing && record.phase == DataPhase::Starting;
+        let ends = self.observed.data_phase() == DataPhase::Replacing && record.phase == DataPhase::Starting;
         if let Some(snapshot) = record.snapshot.as_ref().filter(|it| ends && self.confirmed.remove(*it)) {
             self.acknowledged = self.bucket[snapshot].clone();
         }
         let version = self.number().to_string();
-        let map = self.seen.config_maps.iter_mut().find(|map| map.fact.data.is_some()).unwrap();
+        let map = self.observed.config_maps.iter_mut().find(|map| map.fact.data.is_some()).unwrap();
         (map.version, map.fact.data) = (version, Some(Box::new(record)));
         map.fact.blocks_move = blocks_move;
     }

@@ -10,7 +10,7 @@ use snapshot_jobs::Outcome;
 
 use super::super::settled::settled;
 use super::super::world::{exposed, named};
-use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::rules::recovery::phases::WantedJob;
@@ -30,9 +30,9 @@ pub struct Content {
 
 #[derive(Clone, Default)]
 pub struct World {
-    pub seen: Observed,
+    pub observed: Observed,
     /// The PVCs that a move has left in the other management cluster.
-    pub left_behind: Vec<Seen<ClaimFact>>,
+    pub left_behind: Vec<Object<ClaimFact>>,
     /// By the uid of their PVC.
     pub volumes: BTreeMap<String, Content>,
     pub is_bucket_full: bool,
@@ -53,12 +53,12 @@ pub struct World {
 impl World {
     /// A cluster that serves, with the Snapshot `old` and a later write.
     pub fn new(spec: &str) -> Self {
-        let mut world = Self { seen: settled(&format!("{spec}\n{BACKUP}")), ..Self::default() };
-        world.seen.recovery.unmovable = Some(Vec::new());
-        if world.seen.claims.is_empty() {
-            world.seen.claims.push(named(&world.seen, "kmc-one-kmc-one-0", bound()));
+        let mut world = Self { observed: settled(&format!("{spec}\n{BACKUP}")), ..Self::default() };
+        world.observed.recovery.unmovable = Some(Vec::new());
+        if world.observed.claims.is_empty() {
+            world.observed.claims.push(named(&world.observed, "kmc-one-kmc-one-0", bound()));
         }
-        world.volumes = world.seen.claims.iter().map(|it| (it.uid.clone(), Content::default())).collect();
+        world.volumes = world.observed.claims.iter().map(|it| (it.uid.clone(), Content::default())).collect();
         world.rounds(2);
         world.request("old");
         world.finish_work(true);
@@ -84,36 +84,37 @@ impl World {
         }
     }
 
-    pub fn new_claim(&mut self, name: &str) -> Seen<ClaimFact> {
+    pub fn new_claim(&mut self, name: &str) -> Object<ClaimFact> {
         let (uid, labels) = (self.number().to_string(), [("cluster".to_owned(), "one".to_owned())].into());
-        Seen { uid, labels, ..named(&self.seen, name, bound()) }
+        Object { uid, labels, ..named(&self.observed, name, bound()) }
     }
 
     fn volume_of(&self, pod: &str) -> Option<String> {
-        self.seen.claims.iter().find(|claim| claim.name.ends_with(pod)).map(|claim| claim.uid.clone())
+        self.observed.claims.iter().find(|claim| claim.name.ends_with(pod)).map(|claim| claim.uid.clone())
     }
 
-    fn content_of(&self, pod: &Seen<PodFact>) -> Option<&Content> {
+    fn content_of(&self, pod: &Object<PodFact>) -> Option<&Content> {
         self.volumes.get(&self.volume_of(&pod.name)?).filter(|_| !self.cut_off.contains(&pod.name))
     }
 
-    fn database_pods(&self) -> &[Seen<PodFact>] {
-        if self.seen.storage().runs_etcd() { &self.seen.etcd_pods } else { &self.seen.pods }
+    fn database_pods(&self) -> &[Object<PodFact>] {
+        if self.observed.storage().runs_etcd() { &self.observed.etcd_pods } else { &self.observed.pods }
     }
 
     /// The most advanced copy that a pod has, and whether enough pods have one.
     fn reachable(&self) -> Option<(Content, bool)> {
         let all: Vec<_> = self.database_pods().iter().filter_map(|pod| self.content_of(pod)).collect();
         let newest = *all.iter().max_by_key(|it| it.writes.len())?;
-        let record = self.seen.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));
+        let record =
+            self.observed.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));
         Some((newest.clone(), all.len() >= quorum(record.map_or(1, |it| it.members.len()))))
     }
 
     /// StatefulSets get their pods, and those with data become Ready.
     pub fn kubernetes(&mut self) {
-        for set in self.seen.sets().cloned().collect::<Vec<_>>() {
+        for set in self.observed.sets().cloned().collect::<Vec<_>>() {
             let is_etcd = set.name.ends_with("-etcd");
-            let mut pods = if is_etcd { self.seen.etcd_pods.clone() } else { self.seen.pods.clone() };
+            let mut pods = if is_etcd { self.observed.etcd_pods.clone() } else { self.observed.pods.clone() };
             pods.retain(|pod| pod.ordinal() < Some(set.fact.replicas) || self.cut_off.contains(&pod.name));
             for name in (0..set.fact.replicas).map(|ordinal| format!("{}-{ordinal}", set.name)) {
                 if let Some(template) =
@@ -121,42 +122,45 @@ impl World {
                 {
                     let claim =
                         self.new_claim(&format!("{}-{name}", template["metadata"]["name"].as_str().unwrap()));
-                    self.seen.claims.push(claim);
+                    self.observed.claims.push(claim);
                 }
                 if pods.iter().all(|pod| pod.name != name) {
                     let (revision, image) = (set.fact.update_revision.clone(), set.fact.image().unwrap());
                     let fact = PodFact { revision, image, ..PodFact::default() };
-                    pods.push(Seen { uid: self.number().to_string(), ..named(&self.seen, &name, fact) });
+                    pods.push(Object {
+                        uid: self.number().to_string(),
+                        ..named(&self.observed, &name, fact)
+                    });
                 }
             }
-            *(if is_etcd { &mut self.seen.etcd_pods } else { &mut self.seen.pods }) = pods;
+            *(if is_etcd { &mut self.observed.etcd_pods } else { &mut self.observed.pods }) = pods;
         }
         self.probe();
     }
 
     pub fn probe(&mut self) {
         let served = self.reachable().filter(|(_, has_quorum)| *has_quorum).map(|(content, _)| content);
-        let (mut pods, mut members) = (self.seen.pods.clone(), self.seen.etcd_pods.clone());
+        let (mut pods, mut members) = (self.observed.pods.clone(), self.observed.etcd_pods.clone());
         let mut open = BTreeSet::from_iter(served.as_ref().map(|it| it.database));
         for pod in pods.iter_mut().chain(&mut members) {
             let own =
                 if self.volume_of(&pod.name).is_some() { self.content_of(pod) } else { served.as_ref() };
             let database = own.filter(|_| !self.cut_off.contains(&pod.name)).map(|it| it.database);
             pod.fact.ready_since =
-                database.and(served.as_ref()).map(|_| pod.fact.ready_since.unwrap_or(self.seen.now));
+                database.and(served.as_ref()).map(|_| pod.fact.ready_since.unwrap_or(self.observed.now));
             open.extend(self.opened.get(&pod.uid));
             self.opened.extend(database.map(|it| (pod.uid.clone(), it)));
             open.extend(database);
         }
-        (self.seen.pods, self.seen.etcd_pods) = (pods, members);
+        (self.observed.pods, self.observed.etcd_pods) = (pods, members);
         self.require(open.len() <= 1, "two databases serve one cluster");
-        if let Some(served) = served.filter(|_| self.seen.ready() > 0) {
+        if let Some(served) = served.filter(|_| self.observed.ready() > 0) {
             self.require(served.writes == self.acknowledged, "an acknowledged write is lost");
         }
     }
 
     pub fn write(&mut self) {
-        if self.seen.ready() == 0 {
+        if self.observed.ready() == 0 {
             return;
         }
         let write = self.number();
@@ -169,20 +173,20 @@ impl World {
 
     pub fn request(&mut self, name: &str) {
         let mut snapshot = api::Snapshot::new(name, api::SnapshotSpec::default());
-        snapshot.metadata.creation_timestamp = Some(self.seen.now.into());
-        self.seen.recovery.snapshots.entry(name.to_owned()).or_insert(snapshot);
+        snapshot.metadata.creation_timestamp = Some(self.observed.now.into());
+        self.observed.recovery.snapshots.entry(name.to_owned()).or_insert(snapshot);
     }
 
     /// All Snapshots and Jobs that are under way end.
     pub fn finish_work(&mut self, succeeds: bool) {
-        let first = self.seen.claims.iter().find(|it| it.ordinal() == Some(0)).map(|it| it.uid.clone());
-        let runs_etcd = self.seen.storage().runs_etcd();
+        let first = self.observed.claims.iter().find(|it| it.ordinal() == Some(0)).map(|it| it.uid.clone());
+        let runs_etcd = self.observed.storage().runs_etcd();
         let source = if runs_etcd {
             self.reachable().map(|it| it.0)
         } else {
             first.as_ref().and_then(|it| self.volumes.get(it).cloned())
         };
-        for snapshot in self.seen.recovery.snapshots.values_mut().filter(|it| it.is_pending()) {
+        for snapshot in self.observed.recovery.snapshots.values_mut().filter(|it| it.is_pending()) {
             let Some(source) = source.as_ref().filter(|_| succeeds && !self.is_bucket_full) else {
                 snapshot
                     .annotations_mut()
@@ -190,9 +194,9 @@ impl World {
                 continue;
             };
             self.bucket.insert(snapshot.name_any(), source.writes.clone());
-            self.seen.recovery.newest = Some(snapshot.name_any());
+            self.observed.recovery.newest = Some(snapshot.name_any());
             snapshot.spec.stored = Some(Stored {
-                storage: self.seen.spec.backup_source().unwrap(),
+                storage: self.observed.spec.backup_source().unwrap(),
                 version: "v1.36.3+k0s.2".to_owned(),
                 etcd_prefix: runs_etcd.then(|| "one".to_owned()),
                 data_id: "uid-1".to_owned(),
@@ -201,12 +205,12 @@ impl World {
         }
         let database = self.number();
         for job in
-            self.seen.recovery.jobs.iter_mut().filter(|it| matches!(it.outcome, Outcome::Running { .. }))
+            self.observed.recovery.jobs.iter_mut().filter(|it| matches!(it.outcome, Outcome::Running { .. }))
         {
             let WantedJob { snapshot, fills, .. } = &self.jobs[&job.name];
             let Some(writes) = self.bucket.get(snapshot).filter(|_| succeeds) else {
                 job.outcome = Outcome::Failed(Failure::new(Cause::Damaged, "the file is damaged"));
-                job.failed_since = Some(self.seen.now);
+                job.failed_since = Some(self.observed.now);
                 continue;
             };
             job.outcome = Outcome::Done(Report::default());
@@ -218,22 +222,22 @@ impl World {
 
     /// All nodes of the database burn.
     pub fn lose_volumes(&mut self) {
-        self.seen.claims.clear();
-        self.seen.etcd_pods.clear();
-        if !self.seen.storage().runs_etcd() {
-            self.seen.pods.clear();
+        self.observed.claims.clear();
+        self.observed.etcd_pods.clear();
+        if !self.observed.storage().runs_etcd() {
+            self.observed.pods.clear();
         }
         self.probe();
     }
 
     /// What clusterctl does, unless it is held back: Secrets, ConfigMaps and Snapshots arrive under a new Cluster.
     pub fn moves(&mut self) -> bool {
-        if self.seen.data_map().is_none_or(|map| map.fact.blocks_move) {
+        if self.observed.data_map().is_none_or(|map| map.fact.blocks_move) {
             return false;
         }
         self.require(self.database_pods().is_empty(), "two databases serve one cluster");
         let Observed { now, mut origin, spec, mut secrets, mut config_maps, mut recovery, claims, .. } =
-            self.seen.clone();
+            self.observed.clone();
         origin.uid = format!("moved-{}", self.number());
         let owners = secrets
             .iter_mut()
@@ -242,7 +246,7 @@ impl World {
         owners.for_each(|owner| *owner = Some(origin.uid.clone()));
         recovery.jobs.clear();
         let claims = std::mem::replace(&mut self.left_behind, claims);
-        self.seen = exposed(Observed {
+        self.observed = exposed(Observed {
             now,
             origin,
             spec,

@@ -77,10 +77,10 @@ impl World {
     }
 
     /// The invariant, for an effect that is about to be carried out.
-    pub fn check_snapshot_before(&mut self, effect: &Effect<Action>, seen: &Observed) {
+    pub fn check_snapshot_before(&mut self, effect: &Effect<Action>, observed: &Observed) {
         let [skip, used] = [SKIP_SNAPSHOT, SKIPPED_SNAPSHOT].map(|key| self.api.origin.annotations.get(key));
         let is_asked = self.asks_for_snapshots_before()
-            && seen.followed.is_current()
+            && observed.followed.is_current()
             && self.api.data_phase() == DataPhase::Serving
             && (skip.is_none() || skip == used);
         match effect {

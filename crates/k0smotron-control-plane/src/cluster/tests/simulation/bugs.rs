@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::database::keys_of;
 use super::world::World;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::keyring::{KEYS, stamp};
@@ -39,41 +39,44 @@ pub enum Bug {
 }
 
 impl Bug {
-    pub fn distort(self, seen: &mut Observed) {
-        let phase = seen.data_phase();
+    pub fn distort(self, observed: &mut Observed) {
+        let phase = observed.data_phase();
         let has_stopped = matches!(phase, DataPhase::Stopped | DataPhase::Replacing);
         match self {
-            Self::WaitsForNoApiServer if has_stopped || phase == DataPhase::Stopping => seen.pods.clear(),
-            Self::WaitsForNoMember if has_stopped => seen.etcd_pods.clear(),
+            Self::WaitsForNoApiServer if has_stopped || phase == DataPhase::Stopping => observed.pods.clear(),
+            Self::WaitsForNoMember if has_stopped => observed.etcd_pods.clear(),
             Self::CountsAllMembersAsReady => {
-                seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = pod.created);
+                observed.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = pod.created);
             }
             Self::TrustsAnySnapshot => {
-                let stored = seen.recovery.snapshots.values().find_map(|it| it.spec.stored.clone());
-                seen.recovery.snapshots.values_mut().for_each(|it| it.spec.stored.clone_from(&stored));
+                let stored = observed.recovery.snapshots.values().find_map(|it| it.spec.stored.clone());
+                observed.recovery.snapshots.values_mut().for_each(|it| it.spec.stored.clone_from(&stored));
             }
             Self::ReusesOldVolumes => {
-                let labels = seen.claims.iter_mut().filter_map(|claim| claim.labels.get_mut(CLUSTER_UID));
-                labels.for_each(|uid| uid.clone_from(&seen.origin.uid));
+                let labels = observed.claims.iter_mut().filter_map(|claim| claim.labels.get_mut(CLUSTER_UID));
+                labels.for_each(|uid| uid.clone_from(&observed.origin.uid));
             }
-            Self::RestoresNoKeys => seen.recovery.keyring = None,
+            Self::RestoresNoKeys => observed.recovery.keyring = None,
             Self::IgnoresDeadNodes => {
-                let Some(set) = &seen.control_plane else { return };
-                for pod in seen.pods.iter_mut().filter(|pod| seen.placement.stranded_since(pod).is_some()) {
+                let Some(set) = &observed.control_plane else { return };
+                for pod in
+                    observed.pods.iter_mut().filter(|pod| observed.placement.stranded_since(pod).is_some())
+                {
                     pod.annotations.insert(KEYS.into(), stamp(&set.fact.template()).into());
                     (pod.fact.revision, pod.fact.ready_since) =
                         (set.fact.update_revision.clone(), pod.created);
                 }
             }
-            Self::ForgetsTheLastGoodSettings => seen.status.health = None,
-            Self::OverlooksComponents => seen.health = None,
-            Self::OverlooksKeptCas if seen.secret("one-ca").is_none() => seen.secrets.clear(),
+            Self::ForgetsTheLastGoodSettings => observed.status.health = None,
+            Self::OverlooksComponents => observed.health = None,
+            Self::OverlooksKeptCas if observed.secret("one-ca").is_none() => observed.secrets.clear(),
             Self::TakesNoSnapshotBefore => {
-                seen.spec.backup.iter_mut().for_each(|it| it.before = Some(Vec::new()));
+                observed.spec.backup.iter_mut().for_each(|it| it.before = Some(Vec::new()));
             }
-            Self::OverlooksDeletedPvcs => seen.claims.iter_mut().for_each(|claim| claim.deleting = false),
+            Self::OverlooksDeletedPvcs => observed.claims.iter_mut().for_each(|claim| claim.deleting = false),
             Self::ForgetsTheLastGoodTemplate => {
-                seen.control_plane
+                observed
+                    .control_plane
                     .iter_mut()
                     .for_each(|set| _ = set.annotations.remove("k0smotron.io/last-good-template"));
             }
@@ -101,7 +104,7 @@ impl Bug {
 }
 
 impl World {
-    pub fn writing_key(&self, pod: &Seen<PodFact>) -> String {
+    pub fn writing_key(&self, pod: &Object<PodFact>) -> String {
         let incoming = self.keyring.as_ref().and_then(|it| it.fact().incoming.as_deref());
         let hasty = keys_of(pod).find(|key| self.bug == Some(Bug::WritesAtOnce) && Some(*key) == incoming);
         hasty.or(keys_of(pod).next()).unwrap().to_owned()

@@ -5,7 +5,7 @@ use reconcile::Effect;
 
 use super::world::{TICK, World};
 use crate::cluster::act::Action;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::template::MOVED;
 
@@ -22,14 +22,14 @@ impl World {
         self.has_bad_setting("scheduler") || self.has_bad_setting("controllerManager")
     }
 
-    fn serving(&self) -> impl Iterator<Item = &Seen<PodFact>> {
+    fn serving(&self) -> impl Iterator<Item = &Object<PodFact>> {
         self.api
             .pods
             .iter()
             .filter(|pod| self.serves() && self.runs(pod) && !pod.deleting && pod.fact.ready_since.is_some())
     }
 
-    fn lacks_controller_manager(&self, pod: &Seen<PodFact>) -> bool {
+    fn lacks_controller_manager(&self, pod: &Object<PodFact>) -> bool {
         self.processes[&pod.uid].lacks_controller_manager
     }
 
@@ -38,7 +38,7 @@ impl World {
         self.has_bad_settings() || self.user.spec.to_string().contains(UNKNOWN_FLAG)
     }
 
-    fn answer(&self, turn: usize, pod: &Seen<PodFact>) -> Answer {
+    fn answer(&self, turn: usize, pod: &Object<PodFact>) -> Answer {
         let (now, pods) = (self.api.now.as_second(), self.serving().count());
         let exits = self.has_bad_setting("controllerManager")
             && now % TERM < TICK
@@ -52,8 +52,8 @@ impl World {
     }
 
     /// What `observe` does.
-    pub fn follow_health(&mut self, seen: &mut Observed) {
-        let ready = seen.pods.iter().filter(|pod| !pod.deleting);
+    pub fn follow_health(&mut self, observed: &mut Observed) {
+        let ready = observed.pods.iter().filter(|pod| !pod.deleting);
         let replicas: Vec<_> = ready
             .filter_map(|pod| Some((pod.name.clone(), format!("{} {}", pod.uid, pod.fact.ready_since?))))
             .collect();
@@ -61,12 +61,12 @@ impl World {
             self.manager.history = None;
             return;
         }
-        let config = seen.known_config().map_or_default(|known| known.digest);
+        let config = observed.known_config().map_or_default(|known| known.digest);
         let history = self.manager.history.get_or_insert_default();
-        if history.follow(seen.now, &config, &replicas, &Component::ALL) {
-            self.manager.next_check = seen.now;
+        if history.follow(observed.now, &config, &replicas, &Component::ALL) {
+            self.manager.next_check = observed.now;
         }
-        seen.health = Some(history.findings(seen.now));
+        observed.health = Some(history.findings(observed.now));
     }
 
     /// What the task in the background does.
@@ -94,7 +94,7 @@ impl World {
         let (Effect::Delete { uid, .. }, Some(set)) = (effect, &self.api.control_plane) else { return false };
         let (broken, working): (Vec<_>, Vec<_>) =
             self.serving().partition(|pod| self.lacks_controller_manager(pod));
-        let has_answered = |pod: &&Seen<PodFact>| {
+        let has_answered = |pod: &&Object<PodFact>| {
             let history = self.manager.history.as_ref();
             history.is_none_or(|it| {
                 it.findings(self.api.now).state(Component::ControllerManager, &pod.name)

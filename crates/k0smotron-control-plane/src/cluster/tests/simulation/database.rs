@@ -7,7 +7,7 @@ use k0s::quorum;
 
 use super::world::World;
 use crate::cluster::act::Action;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::{Database, Member, MemberList};
 use crate::cluster::model::record::Record;
 use crate::cluster::objects::keyring::KEYS;
@@ -39,7 +39,7 @@ pub struct Etcd {
 }
 
 /// The keys of an API server. It writes with the first.
-pub fn keys_of(pod: &Seen<PodFact>) -> impl Iterator<Item = &str> {
+pub fn keys_of(pod: &Object<PodFact>) -> impl Iterator<Item = &str> {
     pod.annotation(KEYS).unwrap().split(',')
 }
 
@@ -56,12 +56,12 @@ impl World {
         self.volumes.get(self.disk_of(&member.name)?).filter(|volume| volume.member == member.id)
     }
 
-    pub fn runs(&self, pod: &Seen<PodFact>) -> bool {
+    pub fn runs(&self, pod: &Object<PodFact>) -> bool {
         pod.fact.running_since.is_some() && !self.is_cut_off(pod)
     }
 
     /// The pod of a member that runs with its data.
-    pub fn pod_of(&self, member: &Member) -> Option<&Seen<PodFact>> {
+    pub fn pod_of(&self, member: &Member) -> Option<&Object<PodFact>> {
         self.volume_of(member).and(self.pods().find(|pod| pod.name == member.name && self.runs(pod)))
     }
 
@@ -155,7 +155,7 @@ impl World {
     }
 
     /// What the start script does: a member without data waits for its file in the ConfigMap.
-    fn open_volume(&mut self, pod: &Seen<PodFact>) {
+    fn open_volume(&mut self, pod: &Object<PodFact>) {
         if self.is_isolated(&pod.name) {
             return;
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::kubernetes::NODES;
 use super::story::{Budget, Event, Shape, Story};
 use super::world::World;
-use crate::cluster::model::facts::{NodeFact, PodFact, Seen};
+use crate::cluster::model::facts::{NodeFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::nodes::only_copy;
 
@@ -46,29 +46,30 @@ impl World {
     }
 
     /// The only node on which a pod with a PVC can run. A new volume avoids the cordoned one.
-    pub fn home_of(&mut self, pod: &Seen<PodFact>) -> i32 {
+    pub fn home_of(&mut self, pod: &Object<PodFact>) -> i32 {
         let usual = pod.ordinal().unwrap() % NODES;
         let Some(claim) = self.claim_of(&pod.name).cloned() else { return usual };
         let avoids = claim.fact.phase == "Pending" && self.drains.node == Some(usual);
         *self.drains.homes.entry(claim.uid).or_insert((usual + i32::from(avoids)) % NODES)
     }
 
-    pub fn read_local_data(&self, seen: &mut Observed) {
-        let node = |node: i32| Seen {
+    pub fn read_local_data(&self, observed: &mut Observed) {
+        let node = |node: i32| Object {
             name: node.to_string(),
             fact: NodeFact {
                 schedulable: self.drains.node != Some(node),
                 ready: !self.dead_nodes.contains_key(&node),
                 ..NodeFact::default()
             },
-            ..Seen::default()
+            ..Object::default()
         };
         let nodes: Vec<_> = (0..NODES).map(node).collect();
-        let local = only_copy::claims(seen).filter(|_| self.drains.are_local).filter_map(|(pod, claim)| {
-            let tie = ("metadata.name".to_owned(), self.drains.homes.get(&claim.uid)?.to_string());
-            Some((pod.to_owned(), only_copy::local_data(&tie, &nodes)?))
-        });
-        seen.placement.local_data = local.collect();
+        let local =
+            only_copy::claims(observed).filter(|_| self.drains.are_local).filter_map(|(pod, claim)| {
+                let tie = ("metadata.name".to_owned(), self.drains.homes.get(&claim.uid)?.to_string());
+                Some((pod.to_owned(), only_copy::local_data(&tie, &nodes)?))
+            });
+        observed.placement.local_data = local.collect();
     }
 
     /// Evicts what the budgets allow, and replaces the node once it is empty. The user gives up when no pod could protect the data.
@@ -102,7 +103,7 @@ impl World {
         });
         let spared =
             budget.and_then(|it| it["spec"]["selector"]["matchExpressions"][0]["values"][0].as_str());
-        let is_covered = |pod: &Seen<PodFact>| pod.stem() == "kmc-one-etcd" && spared != Some(&pod.name);
+        let is_covered = |pod: &Object<PodFact>| pod.stem() == "kmc-one-etcd" && spared != Some(&pod.name);
         let evicted: Vec<_> = there.iter().filter(|pod| !(is_refused && is_covered(pod))).collect();
         let costs_data = self.voters().count() < 3 && evicted.iter().any(|pod| has_data_there(&pod.name));
         let uids: Vec<_> = evicted.iter().map(|pod| pod.uid.clone()).collect();

@@ -19,7 +19,7 @@ use super::bugs::Bug;
 use super::world::World;
 use crate::cluster::act::Action;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{self, SecretFact, Seen};
+use crate::cluster::model::facts::{self, Object, SecretFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
 use crate::cluster::rules::address::exposure::kubeconfig_server;
@@ -36,13 +36,13 @@ fn merge(map: &mut BTreeMap<String, String>, patch: &Value) {
     }
 }
 
-fn put<F>(all: &mut Vec<Seen<F>>, object: Seen<F>) {
+fn put<F>(all: &mut Vec<Object<F>>, object: Object<F>) {
     all.retain(|it| it.name != object.name);
     all.push(object);
 }
 
 impl World {
-    pub fn carry_out(&mut self, effect: &Effect<Action>, seen: &Observed) -> bool {
+    pub fn carry_out(&mut self, effect: &Effect<Action>, observed: &Observed) -> bool {
         let (kind, has_changed) = match effect {
             _ if self.carry_out_for_image_check(effect) || self.carry_out_for_survivor(effect) => {
                 ("Pod", true)
@@ -72,7 +72,7 @@ impl World {
                 ("", self.patch(what, &json!({"metadata": {"deletionTimestamp": self.api.now}})))
             }
             Effect::Act(Action::ForcePod(_, uid)) => ("Pod", self.remove_pod(uid)),
-            Effect::Act(action) => ("", self.act(action, seen)),
+            Effect::Act(action) => ("", self.act(action, observed)),
             other => panic!("the simulation lacks {other:?}"),
         };
         // The driver waits until the caches show its own writes.
@@ -124,7 +124,7 @@ impl World {
             }
             "ConfigMap" if name.ends_with("-members") || name.ends_with("-data") => {
                 let map = named(api, &name, facts::config_map(object.clone()).unwrap());
-                put(&mut api.config_maps, Seen { version, ..map });
+                put(&mut api.config_maps, Object { version, ..map });
             }
             "Secret" => _ = self.put_secret(&name, (&object.clone().try_parse::<Secret>().unwrap()).into()),
             "PersistentVolumeClaim" => {
@@ -190,7 +190,7 @@ impl World {
         true
     }
 
-    fn put_secret(&mut self, name: &str, fact: SecretFact) -> &mut Seen<SecretFact> {
+    fn put_secret(&mut self, name: &str, fact: SecretFact) -> &mut Object<SecretFact> {
         let secret = named(&self.api, name, fact);
         put(&mut self.api.secrets, secret);
         self.api.secrets.last_mut().unwrap()
@@ -209,13 +209,13 @@ impl World {
         secret.annotations.insert(ISSUED_FOR.to_owned(), issued(purpose, ""));
     }
 
-    fn act(&mut self, action: &Action, seen: &Observed) -> bool {
-        let situation = || Situation::of(seen).unwrap();
-        let ca = |name: &str| seen.secret(name).unwrap().fact.certificate.as_deref().unwrap();
+    fn act(&mut self, action: &Action, observed: &Observed) -> bool {
+        let situation = || Situation::of(observed).unwrap();
+        let ca = |name: &str| observed.secret(name).unwrap().fact.certificate.as_deref().unwrap();
         match action {
-            Action::KeepCas => self.copy_cas(seen),
+            Action::KeepCas => self.copy_cas(observed),
             // One at a time, as if the manager were killed after each.
-            Action::MakeKeys { cas, .. } if !cas.is_empty() => self.make_ca(cas[0], seen),
+            Action::MakeKeys { cas, .. } if !cas.is_empty() => self.make_ca(cas[0], observed),
             Action::MakeKeys { certificates, .. } => {
                 let wanted = situation().wanted;
                 for certificate in certificates {
@@ -237,27 +237,29 @@ impl World {
                 let situation = situation();
                 let is_known = situation.config_name(&situation.discovered().unwrap()).as_ref() == Ok(name);
                 self.require(is_known, "the pod template needs a configuration that is gone");
-                let fact =
-                    SecretFact { keyring: seen.keyring().cloned().map(Box::new), ..SecretFact::default() };
+                let fact = SecretFact {
+                    keyring: observed.keyring().cloned().map(Box::new),
+                    ..SecretFact::default()
+                };
                 self.put_secret(name, fact)
                     .labels
                     .insert("app.kubernetes.io/component".into(), "cluster-config".into());
             }
             Action::RecordSpec => {
-                let fact = SecretFact { digest: accepted::digest(&seen.spec), ..SecretFact::default() };
-                self.put_secret(&seen.names().accepted_spec(), fact);
-                self.accepted_spec = Some(seen.spec.clone());
+                let fact = SecretFact { digest: accepted::digest(&observed.spec), ..SecretFact::default() };
+                self.put_secret(&observed.names().accepted_spec(), fact);
+                self.accepted_spec = Some(observed.spec.clone());
             }
             Action::PushConfig(config) => {
                 self.settings =
-                    crate::cluster::rules::spec::dynamic_config::in_force(seen, &situation().wanted).0;
+                    crate::cluster::rules::spec::dynamic_config::in_force(observed, &situation().wanted).0;
                 self.manager.pushed = Some(config.clone());
             }
             // One at a time, as if the manager were killed after each.
             Action::ReplaceCas => {
-                let (wanted, mark) = (situation().wanted, new_cas::confirmation(seen).unwrap());
-                let name = wanted.certificate_secret(new_cas::outdated(seen, &wanted)[0]);
-                let fact = super::namesake::ca_with(&mark, &seen.secret("one-ca").unwrap().fact);
+                let (wanted, mark) = (situation().wanted, new_cas::confirmation(observed).unwrap());
+                let name = wanted.certificate_secret(new_cas::outdated(observed, &wanted)[0]);
+                let fact = super::namesake::ca_with(&mark, &observed.secret("one-ca").unwrap().fact);
                 self.put_secret(&name, fact).annotations.insert(REPLACE_CAS.to_owned(), mark);
             }
             Action::StartJob(job) => {
@@ -285,10 +287,12 @@ impl World {
                     .has_old_tokens = false;
             }
             Action::RestoreKeys(snapshot) => {
-                let sealed =
-                    self.bucket.files[snapshot].keyring.clone().filter(|_| seen.recovery.keyring.is_some());
+                let sealed = self.bucket.files[snapshot]
+                    .keyring
+                    .clone()
+                    .filter(|_| observed.recovery.keyring.is_some());
                 self.bring_back_ca();
-                let Some(generation) = rotation::generation(seen) else { return true };
+                let Some(generation) = rotation::generation(observed) else { return true };
                 self.put_keyring(|ring, key| encryption::restored(ring, sealed.as_ref(), generation, key));
             }
             Action::ChangeKeyring(change) => self.put_keyring(|ring, key| change.apply(ring, key)),

@@ -28,8 +28,15 @@ pub fn story(seed: u64) -> Story {
     ];
     let mistakes =
         [MistypeFlag, MistypeImage, SkipMinorVersion, InvalidSpec, TakeBack, Hibernate, Wake, LoseCa];
-    let faults =
-        [KillManager(1), KillManager(2), StaleCaches, NodeDown(0), NodesUp, DeletePod(0), DeletePodUnseen];
+    let faults = [
+        KillManager(1),
+        KillManager(2),
+        StaleCaches,
+        NodeDown(0),
+        NodesUp,
+        DeletePod(0),
+        DeletePodUnobserved,
+    ];
     let (mut dice, themes) = (Dice(seed), [&changes[..], &changes, &mistakes, &faults, &[Persist]]);
     let events = (0..dice.pick(&[4, 6, 9])).map(|_| {
         let theme = dice.pick(&themes);
@@ -44,7 +51,7 @@ impl World {
         self.api.origin.labels.contains_key(KEEPS_POD) && self.bug != Some(Bug::AdmitsAnySuccessor)
     }
 
-    pub fn delete_pod_unseen(&mut self) {
+    pub fn delete_pod_unobserved(&mut self) {
         self.delete_pod(POD);
         for _ in 0..20 {
             self.api.now = self.after(TICK);
@@ -79,10 +86,10 @@ impl World {
         // Its record of the last good image goes too, so from now on a correction names the image.
         self.user.image = Some("mirror.test/k0s");
         // A reconcile has waited for the API of the stopped kine, and writes only after the deletion.
-        let (seen, late) = self.plan(false);
+        let (observed, late) = self.plan(false);
         self.delete_set("kmc-one");
         for effect in late.all_effects().filter(|it| matches!(it, Effect::Apply(_)) && !late.disruptive) {
-            self.carry_out(effect, &seen);
+            self.carry_out(effect, &observed);
         }
         self.require(self.api.control_plane.is_none(), "a late write brings the emptyDir back");
     }
@@ -110,8 +117,8 @@ fn h153_h154_a_database_on_an_empty_dir_is_kept_or_moved_and_never_replaced() {
     for story in (0..40).map(story) {
         assert!(super::violation(&story, None).is_none(), "{}", super::explain(story, true));
     }
-    let unseen = Story { events: vec![(Event::DeletePodUnseen, 0)], ..story(0) };
-    assert_eq!(super::violation(&unseen, None), None);
-    let found = super::violation(&unseen, Some(Bug::AdmitsAnySuccessor));
+    let unobserved = Story { events: vec![(Event::DeletePodUnobserved, 0)], ..story(0) };
+    assert_eq!(super::violation(&unobserved, None), None);
+    let found = super::violation(&unobserved, Some(Bug::AdmitsAnySuccessor));
     assert_eq!(found.as_deref(), Some("a second database is created"));
 }

@@ -11,7 +11,7 @@ use super::user::RESTART_AT;
 use super::world::{TICK, World};
 use crate::cluster::act::Action;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::Member;
 use crate::cluster::model::observed::count;
 
@@ -32,7 +32,7 @@ pub struct Safety {
 impl World {
     pub fn safety(&self) -> Safety {
         let (set, pods) = self.database();
-        let stays = |pod: &Seen<PodFact>| {
+        let stays = |pod: &Object<PodFact>| {
             !pod.deleting && set.is_none_or(|set| pod.ordinal() < Some(set.fact.replicas))
         };
         let is_durable = |it: &Member| {
@@ -95,7 +95,7 @@ impl World {
     /// Each operation, and whether the world differs from what it asks for.
     pub fn operations(&self) -> [(&'static str, bool); 18] {
         let (api, user, spec) = (&self.api, &self.user, &self.user.spec);
-        let differs = |pod: &Seen<PodFact>, spec: &Value, flags: &str| {
+        let differs = |pod: &Object<PodFact>, spec: &Value, flags: &str| {
             let (process, memory) =
                 (&self.processes[&pod.uid], spec["resources"]["requests"]["memory"].as_str().unwrap());
             let is_mistyped = process.crashes || pod.fact.image.contains(TYPO);
@@ -105,14 +105,15 @@ impl World {
                 || spec["image"].as_str().is_some_and(|image| !pod.fact.image.starts_with(image))
                 || process.memory != mebibytes(memory)
         };
-        let any_pod = |test: &dyn Fn(&Seen<PodFact>) -> bool| api.pods.iter().any(test);
+        let any_pod = |test: &dyn Fn(&Object<PodFact>) -> bool| api.pods.iter().any(test);
         let restart_at = api.origin.annotations.get(RESTART_AT).filter(|it| !it.starts_with("etcd/"));
-        let has_restarted = |pod: &Seen<PodFact>| self.processes[&pod.uid].restart_at.as_ref() == restart_at;
+        let has_restarted =
+            |pod: &Object<PodFact>| self.processes[&pod.uid].restart_at.as_ref() == restart_at;
         let address =
             api.control_plane.as_ref().and_then(|set| set.annotation("k0smotron.io/template-endpoint"));
         let has_moved = api.status.external_address == api.spec.external_address
             && !any_pod(&|pod| self.processes[&pod.uid].address.as_deref() != address);
-        let are_complete = |pods: &[Seen<PodFact>], size: i32| {
+        let are_complete = |pods: &[Object<PodFact>], size: i32| {
             pods.iter().map(|pod| pod.fact.ready_since.and(pod.ordinal())).eq((0..size).map(Some))
         };
         let (is_awake, members) =

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::controller_manager::{Move, Replica, protects_claim, sync};
 use super::story::Budget;
 use super::world::World;
-use crate::cluster::model::facts::{ClaimFact, PodFact, Seen, SetFact, config_secret, main_container};
+use crate::cluster::model::facts::{ClaimFact, Object, PodFact, SetFact, config_secret, main_container};
 use crate::cluster::objects::keyring::{KEYS, stamp};
 
 /// A flag with this word makes a container exit, an image with it cannot be pulled, and a storage class of this name has no volumes.
@@ -60,7 +60,7 @@ impl World {
         }
     }
 
-    pub fn update_pods(&mut self, update: impl Fn(&mut Self, &mut Seen<PodFact>)) {
+    pub fn update_pods(&mut self, update: impl Fn(&mut Self, &mut Object<PodFact>)) {
         let mut pods: Vec<_> = self.pods().cloned().collect();
         for pod in &mut pods {
             update(self, pod);
@@ -69,7 +69,7 @@ impl World {
         self.api.etcd_pods = pods;
     }
 
-    pub fn is_cut_off(&self, pod: &Seen<PodFact>) -> bool {
+    pub fn is_cut_off(&self, pod: &Object<PodFact>) -> bool {
         self.processes[&pod.uid].node.is_some_and(|node| self.dead_nodes.contains_key(&node))
     }
 
@@ -132,7 +132,7 @@ impl World {
     }
 
     fn end_pods(&mut self) {
-        let has_ended = |pod: &&Seen<PodFact>| {
+        let has_ended = |pod: &&Object<PodFact>| {
             pod.deleting
                 && !self.is_cut_off(pod)
                 && (pod.fact.node.is_none() || self.processes[&pod.uid].ends <= self.api.now)
@@ -197,7 +197,7 @@ impl World {
         self.delete(&uid.unwrap_or_default());
     }
 
-    pub fn create_claim(&mut self, name: String, spec: &Value) -> &mut Seen<ClaimFact> {
+    pub fn create_claim(&mut self, name: String, spec: &Value) -> &mut Object<ClaimFact> {
         let requested = spec["resources"]["requests"]["storage"].as_str().unwrap().to_owned();
         let class = spec["storageClassName"].as_str().unwrap_or_default().to_owned();
         let claim = self.new_object(
@@ -209,11 +209,17 @@ impl World {
         self.api.claims.last_mut().unwrap()
     }
 
-    fn new_object<F: Default>(&mut self, name: String, fact: F) -> Seen<F> {
-        Seen { name, uid: self.number().to_string(), created: Some(self.api.now), fact, ..Seen::default() }
+    fn new_object<F: Default>(&mut self, name: String, fact: F) -> Object<F> {
+        Object {
+            name,
+            uid: self.number().to_string(),
+            created: Some(self.api.now),
+            fact,
+            ..Object::default()
+        }
     }
 
-    fn create_pod(&mut self, set: &Seen<SetFact>, template: &Value, ordinal: i32) -> bool {
+    fn create_pod(&mut self, set: &Object<SetFact>, template: &Value, ordinal: i32) -> bool {
         let (name, spec) = (format!("{}-{ordinal}", set.name), &template["spec"]);
         if !self.provide_claim(set, &name)
             || self.refusal(memory(spec)).is_some()
@@ -244,11 +250,11 @@ impl World {
         self.processes.insert(pod.uid.clone(), process);
         let pods = if set.name.ends_with("-etcd") { &mut self.api.etcd_pods } else { &mut self.api.pods };
         pods.push(pod);
-        pods.sort_by_key(Seen::ordinal);
+        pods.sort_by_key(Object::ordinal);
         true
     }
 
-    fn provide_claim(&mut self, set: &Seen<SetFact>, pod: &str) -> bool {
+    fn provide_claim(&mut self, set: &Object<SetFact>, pod: &str) -> bool {
         if self.claim_of(pod).is_none()
             && let Some(template) = set.fact.claim_templates().first()
         {
@@ -261,7 +267,7 @@ impl World {
     }
 
     /// A pod with a PVC is tied to one node.
-    fn schedule(&mut self, pod: &mut Seen<PodFact>) {
+    fn schedule(&mut self, pod: &mut Object<PodFact>) {
         // A StatefulSet also creates the missing PVCs of Pending pods.
         let set = self.database().0.filter(|_| pod.fact.has_claim).cloned();
         let has_claim = set.is_none_or(|set| self.provide_claim(&set, &pod.name))
@@ -287,7 +293,7 @@ impl World {
         };
     }
 
-    fn run_kubelet(&mut self, pod: &mut Seen<PodFact>) {
+    fn run_kubelet(&mut self, pod: &mut Object<PodFact>) {
         pod.fact.last_failure.take_if(|_| pod.fact.ready_since.is_some());
         if pod.deleting || self.is_cut_off(pod) || pod.fact.running_since.is_some() {
             return;
@@ -332,8 +338,8 @@ pub fn bind(claim: &mut ClaimFact) {
     (claim.capacity, claim.file_system_pending) = (claim.requested.clone(), None);
 }
 
-fn replicas(pods: &[Seen<PodFact>]) -> Vec<Replica> {
-    let replica = |pod: &Seen<PodFact>| Replica {
+fn replicas(pods: &[Object<PodFact>]) -> Vec<Replica> {
+    let replica = |pod: &Object<PodFact>| Replica {
         ordinal: pod.ordinal().unwrap(),
         is_scheduled: pod.fact.node.is_some(),
         is_ready: pod.fact.ready_since.is_some(),

@@ -12,7 +12,7 @@ use workload::Reach;
 use super::kubernetes::{NODES, memory};
 use super::world::World;
 use crate::cluster::decide;
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor, WorkloadFacts};
 use crate::cluster::model::placement::Host;
@@ -60,7 +60,7 @@ impl World {
 
     /// Returns whether it has written anything but the status.
     pub fn reconcile(&mut self) -> bool {
-        let (seen, next) = self.plan(false);
+        let (observed, next) = self.plan(false);
         if next.disruptive
             && (self.manager.stale.is_some() || self.is_overdrawn())
             && !self.plan(true).1.all_effects().eq(next.all_effects())
@@ -77,8 +77,8 @@ impl World {
         for effect in next.all_effects() {
             let is_for_good = next.step.starts_with("Restart") && self.strands_a_pod(effect);
             let is_last = next.step == "RestartControlPlane" && self.ends_last_controller_manager(effect);
-            self.check_snapshot_before(effect, &seen);
-            if !self.carry_out(effect, &seen) {
+            self.check_snapshot_before(effect, &observed);
+            if !self.carry_out(effect, &observed) {
                 continue;
             }
             has_written = true;
@@ -103,11 +103,11 @@ impl World {
     }
 
     pub fn plan(&mut self, is_live: bool) -> (Observed, ClusterPlan) {
-        let mut seen = self.observe(is_live);
-        self.bug.inspect(|bug| bug.distort(&mut seen));
-        let mut next = plan(&seen);
+        let mut observed = self.observe(is_live);
+        self.bug.inspect(|bug| bug.distort(&mut observed));
+        let mut next = plan(&observed);
         self.bug.inspect(|bug| bug.spoil(&mut next));
-        (seen, next)
+        (observed, next)
     }
 
     fn write_status(&mut self, next: ClusterPlan) {
@@ -130,35 +130,36 @@ impl World {
 
     /// The reads of `observe`, in its order.
     fn observe(&mut self, is_live: bool) -> Observed {
-        let mut seen = self.api.clone();
+        let mut observed = self.api.clone();
         if let Some((stale, _)) = self.manager.stale.clone().filter(|_| !is_live) {
-            (seen.pods, seen.etcd_pods, seen.claims) = (stale.pods, stale.etcd_pods, stale.claims);
-            seen.recovery.snapshots = stale.recovery.snapshots;
+            (observed.pods, observed.etcd_pods, observed.claims) =
+                (stale.pods, stale.etcd_pods, stale.claims);
+            observed.recovery.snapshots = stale.recovery.snapshots;
         }
-        seen.recovery.before.snapshots = seen.recovery.snapshots.values().cloned().collect();
-        if seen.deleting {
-            return seen;
+        observed.recovery.before.snapshots = observed.recovery.snapshots.values().cloned().collect();
+        if observed.deleting {
+            return observed;
         }
-        (seen.pushed, seen.rewrite) = (self.manager.pushed.clone(), self.manager.rewrite.clone());
-        seen.control_plane = seen.control_plane.or_else(|| self.recorded_set("kmc-one"));
-        seen.etcd = seen.etcd.or_else(|| self.recorded_set("kmc-one-etcd"));
-        self.choose_spec(&mut seen);
-        before::start_without_upgrade(&mut seen);
-        if let Some(file) = request::target(&seen).and_then(|name| self.bucket.files.get(name)) {
-            seen.recovery.keys = Some(Ok(file.cas.clone()));
-            seen.recovery.keyring = file.keyring.as_ref().map(|it| it.fact().clone());
+        (observed.pushed, observed.rewrite) = (self.manager.pushed.clone(), self.manager.rewrite.clone());
+        observed.control_plane = observed.control_plane.or_else(|| self.recorded_set("kmc-one"));
+        observed.etcd = observed.etcd.or_else(|| self.recorded_set("kmc-one-etcd"));
+        self.choose_spec(&mut observed);
+        before::start_without_upgrade(&mut observed);
+        if let Some(file) = request::target(&observed).and_then(|name| self.bucket.files.get(name)) {
+            observed.recovery.keys = Some(Ok(file.cas.clone()));
+            observed.recovery.keyring = file.keyring.as_ref().map(|it| it.fact().clone());
         }
-        seen.recovery.pending =
-            seen.recovery.snapshots.iter().find(|(_, it)| it.is_pending()).map(|it| it.0.clone());
-        seen.missing_pods =
-            missing::track(&seen, self.manager.missing_pods.take()).map(|(mut state, to_try)| {
+        observed.recovery.pending =
+            observed.recovery.snapshots.iter().find(|(_, it)| it.is_pending()).map(|it| it.0.clone());
+        observed.missing_pods =
+            missing::track(&observed, self.manager.missing_pods.take()).map(|(mut state, to_try)| {
                 for pod in to_try {
-                    let refusal = self.refusal(memory(&pod.object(&seen).unwrap().data["spec"]));
-                    pod.note(&seen, refusal.as_deref(), &mut state);
+                    let refusal = self.refusal(memory(&pod.object(&observed).unwrap().data["spec"]));
+                    pod.note(&observed, refusal.as_deref(), &mut state);
                 }
                 state
             });
-        self.manager.missing_pods.clone_from(&seen.missing_pods);
+        self.manager.missing_pods.clone_from(&observed.missing_pods);
         let host = |node: i32| {
             let down_since = self.dead_nodes.get(&node).copied();
             let ready_since = self.returned_nodes.get(&node).copied().filter(|_| down_since.is_none());
@@ -167,71 +168,76 @@ impl World {
                 Host { down_since, ready_since, is_cordoned: self.drains.node == Some(node), zone: None },
             )
         };
-        seen.placement.hosts = (0..NODES).map(host).collect();
-        (seen.placement.nodes, seen.placement.down) = (seen.placement.hosts.len(), self.dead_nodes.len());
-        self.read_local_data(&mut seen);
-        self.ask_clusters(&mut seen);
-        self.follow_health(&mut seen);
-        if Situation::holds_address(&seen) {
-            followed::hold_address(&mut seen, self.accepted_spec.clone().unwrap());
+        observed.placement.hosts = (0..NODES).map(host).collect();
+        (observed.placement.nodes, observed.placement.down) =
+            (observed.placement.hosts.len(), self.dead_nodes.len());
+        self.read_local_data(&mut observed);
+        self.ask_clusters(&mut observed);
+        self.follow_health(&mut observed);
+        if Situation::holds_address(&observed) {
+            followed::hold_address(&mut observed, self.accepted_spec.clone().unwrap());
         }
-        self.manager.refused_successors.retain(|it| it.still_counts(&seen));
-        seen.refused_successors.clone_from(&self.manager.refused_successors);
-        let refused = is_live.then(|| decide::successor(&seen)).flatten().and_then(|pod| {
-            pod.lasting_refusal(&seen, &self.refusal(memory(&pod.object(&seen)?.data["spec"]))?)
+        self.manager.refused_successors.retain(|it| it.still_counts(&observed));
+        observed.refused_successors.clone_from(&self.manager.refused_successors);
+        let refused = is_live.then(|| decide::successor(&observed)).flatten().and_then(|pod| {
+            pod.lasting_refusal(&observed, &self.refusal(memory(&pod.object(&observed)?.data["spec"]))?)
         });
         self.manager.refused_successors.extend(refused.clone());
-        seen.refused_successors.extend(refused);
-        seen
+        observed.refused_successors.extend(refused);
+        observed
     }
 
-    fn recorded_set(&self, name: &str) -> Option<Seen<SetFact>> {
+    fn recorded_set(&self, name: &str) -> Option<Object<SetFact>> {
         let record = self.applied.get(&("Secret".to_owned(), names::replaced(name)))?;
         replacement::read(&self.api, name, serde_json::from_value(record.clone()).unwrap())
     }
 
-    fn choose_spec(&mut self, seen: &mut Observed) {
-        data_volume::fill_in(seen);
-        let Some(recorded) = self.accepted_spec.clone().filter(|_| !accepted::is_recorded(seen)) else {
+    fn choose_spec(&mut self, observed: &mut Observed) {
+        data_volume::fill_in(observed);
+        let Some(recorded) = self.accepted_spec.clone().filter(|_| !accepted::is_recorded(observed)) else {
             return;
         };
-        let known =
-            self.manager.trial.take().filter(|(of, _, until)| *of == seen.generation && *until > seen.now);
-        let trial = known.unwrap_or_else(|| (seen.generation, self.try_spec(seen), self.after(300)));
+        let known = self
+            .manager
+            .trial
+            .take()
+            .filter(|(of, _, until)| *of == observed.generation && *until > observed.now);
+        let trial = known.unwrap_or_else(|| (observed.generation, self.try_spec(observed), self.after(300)));
         let (_, errors, retry) = self.manager.trial.insert(trial);
         if !errors.is_empty() {
-            (seen.spec, seen.followed) = followed::last_valid(seen, recorded, errors.clone(), Some(*retry));
-            data_volume::fill_in(seen);
+            (observed.spec, observed.followed) =
+                followed::last_valid(observed, recorded, errors.clone(), Some(*retry));
+            data_volume::fill_in(observed);
         }
     }
 
-    fn try_spec(&self, seen: &Observed) -> Vec<ValidationError> {
-        let mut errors = validation::errors(seen);
+    fn try_spec(&self, observed: &Observed) -> Vec<ValidationError> {
+        let mut errors = validation::errors(observed);
         if errors.is_empty() {
-            let wanted = validation::wanted(seen).unwrap();
-            let objects = preview::objects(seen, &wanted).unwrap().into_iter().map(|it| it.object);
-            for set in objects.filter(|it| preview::replaces_pods(seen, &wanted, it)) {
+            let wanted = validation::wanted(observed).unwrap();
+            let objects = preview::objects(observed, &wanted).unwrap().into_iter().map(|it| it.object);
+            for set in objects.filter(|it| preview::replaces_pods(observed, &wanted, it)) {
                 let refusal = self.refusal(memory(&set.data["spec"]["template"]["spec"]));
-                let lasting = refusal.filter(|why| preview::is_lasting(seen, &wanted, &set, why));
+                let lasting = refusal.filter(|why| preview::is_lasting(observed, &wanted, &set, why));
                 errors.extend(lasting.map(|why| ValidationError::new("spec", "", why)));
             }
         }
         errors
     }
 
-    fn ask_clusters(&mut self, seen: &mut Observed) {
+    fn ask_clusters(&mut self, observed: &mut Observed) {
         fn reach<T>(answer: Option<T>) -> Reach<T> {
             answer.map_or(Reach::No("no answer".into()), Reach::Yes)
         }
-        seen.members = questions::for_member_list(seen).map(|_| reach(self.member_list()));
-        self.ask_survivors(seen);
-        if questions::recall(seen, self.manager.space)
-            && let pods @ [_, ..] = &questions::to_measure(seen)[..]
+        observed.members = questions::for_member_list(observed).map(|_| reach(self.member_list()));
+        self.ask_survivors(observed);
+        if questions::recall(observed, self.manager.space)
+            && let pods @ [_, ..] = &questions::to_measure(observed)[..]
         {
             let answers = pods.iter().filter_map(|pod| self.status_of(&pod.name)).collect();
-            questions::measured(seen, answers, &mut self.manager.turns);
+            questions::measured(observed, answers, &mut self.manager.turns);
         }
-        self.manager.space = seen.space;
-        seen.workload = (seen.ready() > 0).then(|| reach(self.serves().then(WorkloadFacts::default)));
+        self.manager.space = observed.space;
+        observed.workload = (observed.ready() > 0).then(|| reach(self.serves().then(WorkloadFacts::default)));
     }
 }

@@ -9,7 +9,7 @@ use super::database::Etcd;
 use super::manager::Manager;
 use super::story::{Budget, Event, Shape, Story};
 use super::world::World;
-use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::secrets::{KEEP_WITH_DATA, kept_entries};
@@ -43,28 +43,31 @@ impl World {
         self.api.secret(&secret_name(ca))?.fact.certificate.clone()
     }
 
-    pub fn copy_cas(&mut self, seen: &Observed) {
+    pub fn copy_cas(&mut self, observed: &Observed) {
         let entries = |ca| kept_entries(ca).map(|entry| (entry, self.certificate_of(ca).unwrap()));
-        let digests = kept_cas::due(seen).unwrap().into_iter().flat_map(entries).collect();
+        let digests = kept_cas::due(observed).unwrap().into_iter().flat_map(entries).collect();
         let owner = |uid: &String| OwnerReference { uid: uid.clone(), ..OwnerReference::default() };
-        let owners = kept_cas::owners(seen).map(|it| owner(&it.uid)).collect();
-        let name = kept_cas::name(seen).unwrap();
-        let copy = named(seen, &name, SecretFact { digests, ..SecretFact::default() });
+        let owners = kept_cas::owners(observed).map(|it| owner(&it.uid)).collect();
+        let name = kept_cas::name(observed).unwrap();
+        let copy = named(observed, &name, SecretFact { digests, ..SecretFact::default() });
         self.api.secrets.retain(|it| it.name != name);
-        self.api.secrets.push(Seen { controller: None, cluster: None, owners, ..copy });
+        self.api.secrets.push(Object { controller: None, cluster: None, owners, ..copy });
     }
 
     /// Takes a CA from the copy, or generates it.
-    pub fn make_ca(&mut self, ca: CertificateType, seen: &Observed) {
-        self.require(seen.origin.uid.starts_with(NAMESAKE) && self.processes.is_empty(), "a CA is generated");
-        let certificate = if kept_cas::is_reused(seen, ca) {
-            kept_cas::copy(seen).unwrap().fact.digests.get(&kept_entries(ca)[0]).unwrap().to_owned()
+    pub fn make_ca(&mut self, ca: CertificateType, observed: &Observed) {
+        self.require(
+            observed.origin.uid.starts_with(NAMESAKE) && self.processes.is_empty(),
+            "a CA is generated",
+        );
+        let certificate = if kept_cas::is_reused(observed, ca) {
+            kept_cas::copy(observed).unwrap().fact.digests.get(&kept_entries(ca)[0]).unwrap().to_owned()
         } else {
             format!("generated-{}", self.number())
         };
         let validity = Some((self.api.now, self.after(3650 * 86_400)));
         let fact = ca_with(&certificate, &SecretFact { validity, ..SecretFact::default() });
-        let mut secret = named(seen, &secret_name(ca), fact);
+        let mut secret = named(observed, &secret_name(ca), fact);
         secret.annotations.insert(KEEP_WITH_DATA.to_owned(), "true".to_owned());
         self.api.secrets.push(secret);
     }

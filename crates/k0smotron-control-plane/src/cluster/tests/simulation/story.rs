@@ -96,7 +96,7 @@ pub enum Event {
     /// The manifest is applied without `persistence`.
     LeaveOutPersistence,
     /// The first pod is deleted while no manager runs.
-    DeletePodUnseen,
+    DeletePodUnobserved,
     /// The quota falls below what the pods use, until the faults end.
     LowerQuota,
     /// Jobs fail for so many seconds.

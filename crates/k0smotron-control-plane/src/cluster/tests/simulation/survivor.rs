@@ -58,13 +58,13 @@ impl World {
         self.changed();
     }
 
-    pub fn ask_survivors(&mut self, seen: &mut Observed) {
-        if lacks_record(seen) {
+    pub fn ask_survivors(&mut self, observed: &mut Observed) {
+        if lacks_record(observed) {
             let running = self.etcd.members.iter().filter(|it| self.pod_of(it).is_some());
-            seen.recovery.quorum.views =
+            observed.recovery.quorum.views =
                 running.map(|it| (it.name.clone(), self.etcd.members.clone())).collect();
         }
-        if !is_looked_for(seen) {
+        if !is_looked_for(observed) {
             return;
         }
         let last_write =
@@ -77,7 +77,7 @@ impl World {
             };
             Some((it.name.clone(), answer))
         };
-        seen.recovery.quorum.answers = Some(self.etcd.members.iter().filter_map(answer).collect());
+        observed.recovery.quorum.answers = Some(self.etcd.members.iter().filter_map(answer).collect());
         self.survival.promised = self.voters().filter_map(last_write).max().unwrap_or_default();
     }
 

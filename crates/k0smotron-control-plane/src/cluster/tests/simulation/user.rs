@@ -12,7 +12,7 @@ use super::components::UNKNOWN_FLAG;
 use super::kubernetes::TYPO;
 use super::story::Event;
 use super::world::World;
-use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::facts::{Object, SecretFact};
 
 /// The default image would count as none in a spec.
 pub const ETCD_MIRROR: &str = "mirror.test/etcd:v3.7.1";
@@ -26,7 +26,7 @@ pub struct User {
     right_version: Option<Value>,
     pub image: Option<&'static str>,
     pub etcd_image: Option<&'static str>,
-    lost_ca: Option<Seen<SecretFact>>,
+    lost_ca: Option<Object<SecretFact>>,
     pub volume_growths: u64,
     /// The id of the member that is to be replaced.
     pub replaced_member: Option<String>,
@@ -190,7 +190,7 @@ impl World {
             Event::Drain => self.drain(),
             Event::Persist => self.persist(),
             Event::LeaveOutPersistence => self.edit(&json!({"persistence": null})),
-            Event::DeletePodUnseen => self.delete_pod_unseen(),
+            Event::DeletePodUnobserved => self.delete_pod_unobserved(),
             Event::LowerQuota => self.lowered_quota = Some(self.used_memory().saturating_sub(1)),
             Event::BucketOutage(seconds) => self.bucket.outage_ends = self.after(seconds),
             Event::KillManager(writes) => self.manager.life = Some(writes),
@@ -203,7 +203,7 @@ impl World {
 
     pub fn bring_back_ca(&mut self) {
         if let Some(ca) = self.user.lost_ca.take().filter(|ca| self.api.secret(&ca.name).is_none()) {
-            self.api.secrets.push(Seen { controller: Some(self.api.origin.uid.clone()), ..ca });
+            self.api.secrets.push(Object { controller: Some(self.api.origin.uid.clone()), ..ca });
             self.changed();
         }
     }

@@ -5,7 +5,7 @@ use cluster_api::conditions::find;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Claim, Membership, Pod};
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
@@ -16,12 +16,12 @@ use crate::cluster::rules::storage::claims::{claims_of, is_blank, is_stranger, i
 
 impl Membership {
     /// Derives it from an observation.
-    pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Self {
+    pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Self {
         let set = wanted.names.etcd();
-        let revision = seen.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
-        let is_draining = only_copy::draining(seen).is_some();
-        let restarts_wait = is_draining || window::closed_until(wanted.spec, seen.now).is_some();
-        let pods = seen.etcd_pods.iter().map(|pod| Pod {
+        let revision = observed.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
+        let is_draining = only_copy::draining(observed).is_some();
+        let restarts_wait = is_draining || window::closed_until(wanted.spec, observed.now).is_some();
+        let pods = observed.etcd_pods.iter().map(|pod| Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
             running: pod.fact.running_since.is_some(),
@@ -31,66 +31,67 @@ impl Membership {
             deleting: pod.deleting,
         });
         let prefix = "etcd-data-";
-        let record = seen.etcd_record();
-        let is_foreign = |claim: &Seen<ClaimFact>| {
-            record.as_ref().zip(seen.etcd.as_ref()).is_some_and(|(record, etcd)| {
+        let record = observed.etcd_record();
+        let is_foreign = |claim: &Object<ClaimFact>| {
+            record.as_ref().zip(observed.etcd.as_ref()).is_some_and(|(record, etcd)| {
                 ordinal(&claim.name) >= Some(record.pods())
                     && !record.retired.contains(&claim.uid)
-                    && is_stranger(seen, etcd, claim)
+                    && is_stranger(observed, etcd, claim)
             })
         };
         let claims =
-            claims_of(seen, "etcd-data", &set).filter(|claim| !is_foreign(claim)).map(|claim| Claim {
+            claims_of(observed, "etcd-data", &set).filter(|claim| !is_foreign(claim)).map(|claim| Claim {
                 pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
                 uid: claim.uid.clone(),
-                lost: claim.fact.phase == "Lost" || seen.placement.stranded_claims.contains_key(&claim.name),
-                is_blank: record.is_none() && is_blank(seen, claim),
+                lost: claim.fact.phase == "Lost"
+                    || observed.placement.stranded_claims.contains_key(&claim.name),
+                is_blank: record.is_none() && is_blank(observed, claim),
                 is_unbound: is_unused(claim),
                 deleting: claim.deleting,
             });
         let delay = scale_down_delay(wanted);
-        let since = shrinking_since(seen).and_then(|since| since.checked_add(delay).ok());
+        let since = shrinking_since(observed).and_then(|since| since.checked_add(delay).ok());
         Self {
-            replicas: seen.etcd.as_ref().map(|etcd| etcd.fact.replicas),
-            live: seen.members.as_ref().and_then(|members| members.yes().cloned()),
-            views: seen.recovery.quorum.views.clone(),
-            is_overdue: find(&seen.status.conditions, etcd_healthy::TYPE)
+            replicas: observed.etcd.as_ref().map(|etcd| etcd.fact.replicas),
+            live: observed.members.as_ref().and_then(|members| members.yes().cloned()),
+            views: observed.recovery.quorum.views.clone(),
+            is_overdue: find(&observed.status.conditions, etcd_healthy::TYPE)
                 .is_some_and(|it| it.reason == etcd_healthy::MEMBERSHIP_UNKNOWN),
             pods: pods.collect(),
             claims: claims.collect(),
-            replace: seen
+            replace: observed
                 .origin
                 .annotations
                 .get("k0smotron.io/replace-etcd-member")
                 .filter(|name| !name.is_empty())
                 .cloned(),
-            leaving: only_copy::leaving(seen).cloned(),
-            wanted: only_copy::members(seen).unwrap_or_else(|| wanted.spec.etcd_replicas()),
-            may_shrink: is_draining || delay.is_zero() || since.is_some_and(|at| at <= seen.now),
-            is_kept: go_template::is_in_etcd(seen),
-            now: seen.now,
+            leaving: only_copy::leaving(observed).cloned(),
+            wanted: only_copy::members(observed).unwrap_or_else(|| wanted.spec.etcd_replicas()),
+            may_shrink: is_draining || delay.is_zero() || since.is_some_and(|at| at <= observed.now),
+            is_kept: go_template::is_in_etcd(observed),
+            now: observed.now,
             record,
             set,
         }
     }
 
     /// Since when fewer members have been desired than there are, including a learner; `None` if that is not so.
-    pub fn shrinking_since(&self, seen: &Observed) -> Option<Timestamp> {
+    pub fn shrinking_since(&self, observed: &Observed) -> Option<Timestamp> {
         let size =
             self.record.as_ref().map(|record| count(record.members.len() + record.joining.iter().count()))?;
-        (size > self.wanted).then(|| shrinking_since(seen).unwrap_or(seen.now))
+        (size > self.wanted).then(|| shrinking_since(observed).unwrap_or(observed.now))
     }
 
     /// When members may be removed because fewer are desired, if that is later.
-    pub fn shrinks_at(&self, seen: &Observed, wanted: &Wanted<'_>) -> Option<Timestamp> {
-        let at = self.shrinking_since(seen)?.checked_add(scale_down_delay(wanted)).ok()?;
-        (at > seen.now).then_some(at)
+    pub fn shrinks_at(&self, observed: &Observed, wanted: &Wanted<'_>) -> Option<Timestamp> {
+        let at = self.shrinking_since(observed)?.checked_add(scale_down_delay(wanted)).ok()?;
+        (at > observed.now).then_some(at)
     }
 }
 
 /// The same as the status knows it.
-fn shrinking_since(seen: &Observed) -> Option<Timestamp> {
-    Some(seen.status.etcd.as_ref()?.shrinking_since.as_ref()?.0)
+fn shrinking_since(observed: &Observed) -> Option<Timestamp> {
+    Some(observed.status.etcd.as_ref()?.shrinking_since.as_ref()?.0)
 }
 
 fn scale_down_delay(wanted: &Wanted<'_>) -> SignedDuration {
