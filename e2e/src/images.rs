@@ -43,15 +43,15 @@ pub fn import_k0s(cluster: &Cluster, k0s: &K0s) -> Result<()> {
     let Some(archive) = &k0s.image else { return cluster.import(&self::k0s(k0s)?) };
     let before = cluster.images()?;
     cluster.import(archive).with_context(|| format!("K0S_IMAGE={}", archive.display()))?;
-    let wanted = k0s_name(&k0s.version);
+    let desired = k0s_name(&k0s.version);
     let after = cluster.images()?;
     let new: Vec<_> =
         after.iter().filter(|name| !before.contains(name) && !name.starts_with("sha256:")).collect();
     match new[..] {
         // The archive may contain it under another name (docker.io/k0sproject/k0s, or a mirror).
-        [name] if *name != wanted => cluster.tag(name, &wanted),
-        _ if after.contains(&wanted) => Ok(()),
-        _ => bail!("K0S_IMAGE={} contains {new:?}; expected one image, {wanted}", archive.display()),
+        [name] if *name != desired => cluster.tag(name, &desired),
+        _ if after.contains(&desired) => Ok(()),
+        _ => bail!("K0S_IMAGE={} contains {new:?}; expected one image, {desired}", archive.display()),
     }
 }
 

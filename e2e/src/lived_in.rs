@@ -105,14 +105,14 @@ impl Census {
         }
         let objects = answer("the cluster is furnished and at rest", || async {
             let first = count(&client).await?;
-            for wanted in [
+            for desired in [
                 "PersistentVolumeClaim/default/books",
                 "ConfigMap/default/shelf",
                 "DaemonSet/kube-system/calico-node",
                 "DaemonSet/kube-system/kube-proxy",
                 "ReplicaSet/kube-system/coredns",
             ] {
-                ensure!(first.keys().any(|it| it.starts_with(wanted)), "there is no {wanted}");
+                ensure!(first.keys().any(|it| it.starts_with(desired)), "there is no {desired}");
             }
             for object in &own {
                 let kind = format!("{}/", object["kind"].as_str().unwrap_or_default());

@@ -75,9 +75,9 @@ pub async fn measure(bed: &Bed, side: Side, names: &[String], settle: Duration) 
 
 /// A cluster that lacks a program would look light.
 pub fn ensure_all_programs_run(name: &str, pods: &[Sample]) -> Result<()> {
-    for (wanted, _) in PROGRAMS {
-        let runs = pods.iter().flat_map(|pod| &pod.processes).any(|it| program(&it.name) == wanted);
-        ensure!(runs, "{name} does not run {wanted}");
+    for (desired, _) in PROGRAMS {
+        let runs = pods.iter().flat_map(|pod| &pod.processes).any(|it| program(&it.name) == desired);
+        ensure!(runs, "{name} does not run {desired}");
     }
     Ok(())
 }

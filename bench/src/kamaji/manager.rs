@@ -20,7 +20,7 @@ const PROVIDER: &str = "k0smotron-controller-manager-control-plane";
 pub fn installed(cluster: &Cluster) -> Result<Option<&'static str>> {
     let names =
         cluster.kubectl(&["get", "deployments", "-n", NAMESPACE, "-o=jsonpath={.items[*].metadata.name}"])?;
-    Ok([PROVIDER, STANDALONE].into_iter().find(|wanted| names.split(' ').any(|name| name == *wanted)))
+    Ok([PROVIDER, STANDALONE].into_iter().find(|desired| names.split(' ').any(|name| name == *desired)))
 }
 
 /// Installs the standalone manager, or gives the installed ones this program with its CRDs and roles.

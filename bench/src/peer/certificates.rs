@@ -11,10 +11,10 @@ pub const SERVING_CERTIFICATES: &str = "k8s-webhook-server/serving-certs";
 
 /// Replaces cert-manager's objects by the Secret that they ask for, and makes the API server trust its certificate.
 pub fn issue(objects: &mut Vec<Value>) -> Result<Pair> {
-    let wanted =
+    let desired =
         objects.iter().find(|it| it["kind"] == "Certificate").context("there is no Certificate")?.clone();
     let names: Vec<_> =
-        wanted["spec"]["dnsNames"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        desired["spec"]["dnsNames"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     let ca = Ca::new("webhooks")?;
     let (pair, bundle) = (ca.server("webhooks", &names)?, json!(STANDARD.encode(ca.certificate())));
     objects.retain(|it| it["apiVersion"] != "cert-manager.io/v1");
@@ -36,7 +36,7 @@ pub fn issue(objects: &mut Vec<Value>) -> Result<Pair> {
         objects.iter().position(|it| it["kind"] == "Deployment").context("there is no Deployment")?;
     let secret = json!({
         "apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/tls",
-        "metadata": {"name": wanted["spec"]["secretName"], "namespace": wanted["metadata"]["namespace"]},
+        "metadata": {"name": desired["spec"]["secretName"], "namespace": desired["metadata"]["namespace"]},
         "stringData": {"tls.crt": pair.certificate, "tls.key": pair.key, "ca.crt": ca.certificate()},
     });
     objects.insert(deployment, secret);

@@ -91,13 +91,13 @@ pub async fn available(client: &Client, name: &str, start: Instant) -> Result<f6
 
 /// Seconds until its StatefulSets exist, which are created last.
 pub async fn objects(client: &Client, name: &str, storage: Storage, start: Instant) -> Result<f64> {
-    let mut wanted = vec![format!("kmc-{name}")];
+    let mut desired = vec![format!("kmc-{name}")];
     if storage == Storage::Etcd {
-        wanted.push(format!("kmc-{name}-etcd"));
+        desired.push(format!("kmc-{name}-etcd"));
     }
     until::<StatefulSet>(client, start, "the StatefulSets", |set| {
-        wanted.retain(|name| *name != set.name_any());
-        wanted.is_empty()
+        desired.retain(|name| *name != set.name_any());
+        desired.is_empty()
     })
     .await
 }
@@ -107,7 +107,7 @@ async fn until<K>(
     client: &Client,
     start: Instant,
     what: &str,
-    mut wanted: impl FnMut(&K) -> bool,
+    mut desired: impl FnMut(&K) -> bool,
 ) -> Result<f64>
 where
     K: kube::Resource<Scope = NamespaceResourceScope, DynamicType = ()>
@@ -124,7 +124,7 @@ where
         let (Event::Apply(object) | Event::InitApply(object)) = event.context("the watch ended")? else {
             continue;
         };
-        if wanted(&object) {
+        if desired(&object) {
             return Ok(start.elapsed().as_secs_f64());
         }
     }

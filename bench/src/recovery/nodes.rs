@@ -65,7 +65,7 @@ pub async fn replace_all(bed: &Bed, event: &str) -> Result<()> {
 
 async fn die_and_return(subject: &Subject<'_>, node: &Node, fault: Fault, target: &str) -> Result<()> {
     let (bed, path) = (subject.bed, format!("/api/v1/nodes/{}", node.name()));
-    let is_ready = async |wanted| Ok(condition(&get(&bed.admin, &path).await?, "Ready") == wanted);
+    let is_ready = async |desired| Ok(condition(&get(&bed.admin, &path).await?, "Ready") == desired);
     let leading =
         if node_of_the_leader(bed).await? == node.name() { ", with the leading manager" } else { "" };
     let what = match fault {

@@ -134,12 +134,12 @@ impl Population {
     }
 
     /// When each cluster was first seen in a state.
-    async fn first_observed(&self, wanted: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
+    async fn first_observed(&self, desired: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
         let (mut observed, mut events) = (HashMap::new(), self.watch());
         while observed.len() < self.places.len() {
             let event = events.next().await.context("the watch ended")?;
             let (Event::Apply(cluster) | Event::InitApply(cluster)) = event else { continue };
-            if wanted(&cluster) && !observed.contains_key(&cluster.name_any()) {
+            if desired(&cluster) && !observed.contains_key(&cluster.name_any()) {
                 observed.insert(cluster.name_any(), Instant::now());
                 if observed.len().is_multiple_of(1000) {
                     eprintln!("scale: {} of {}", observed.len(), self.places.len());

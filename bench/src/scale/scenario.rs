@@ -152,7 +152,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
 /// Also returns the objects for the floor, and how long the environment had to warm up.
 async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Duration)> {
     let &Plan { count, storage, .. } = plan;
-    let wanted = |phase| plan.phases.contains(&phase);
+    let desired = |phase| plan.phases.contains(&phase);
     let environment = plan.environment().await?;
     let start = Start {
         program: plan.program.clone(),
@@ -173,7 +173,7 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
     let warm_up = Duration::from_secs_f64(manager.age());
 
     let mut quiet = None;
-    if wanted(Phase::Repair) {
+    if desired(Phase::Repair) {
         to_repair.create().await?;
         let repairs = Repairs::prepare(&environment.admin, &to_repair.places).await?;
         manager.settled().await?;
@@ -195,10 +195,10 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
         ingress::check(&environment.admin, &population.places, route).await?;
     }
     let recording =
-        if wanted(Phase::Floor) { Some(Recording::of(&environment, count.into()).await?) } else { None };
+        if desired(Phase::Floor) { Some(Recording::of(&environment, count.into()).await?) } else { None };
 
     let (mut idle, mut restart, mut deletion) = (None, None, None);
-    if wanted(Phase::Idle) {
+    if desired(Phase::Idle) {
         // The health checks watch a new cluster closely for its first minute.
         tokio::time::sleep(plan.idle.min(Duration::from_mins(1))).await;
         let mark = meter.mark(&manager).await?;
@@ -206,13 +206,13 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
         tokio::time::sleep(plan.idle).await;
         idle = Some(meter.since(mark, &manager).await?);
     }
-    if wanted(Phase::Restart) {
+    if desired(Phase::Restart) {
         let next = Start { program: plan.next.clone(), ..start };
         let measured;
         (manager, measured) = restarted(meter, manager, &next, empty, &probe, count).await?;
         restart = Some(measured);
     }
-    if wanted(Phase::Delete) {
+    if desired(Phase::Delete) {
         let mark = meter.mark(&manager).await?;
         let seconds = population.delete().await?;
         deletion = Some(Cost { seconds, ..meter.since(mark, &manager).await? });

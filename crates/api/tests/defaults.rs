@@ -51,7 +51,7 @@ fn h_1_zero_values_that_older_releases_stored_mean_unset() {
     }));
     let empty = hosted(json!({}));
     assert_eq!(stored.effective_replicas(), empty.effective_replicas());
-    assert_eq!((stored.own_image(), stored.wanted_version(), stored.pinned_address()), (None, None, None));
+    assert_eq!((stored.own_image(), stored.desired_version(), stored.pinned_address()), (None, None, None));
     assert_eq!((stored.api_port(), stored.konnectivity_port()), (30443, 30132));
     assert_eq!((stored.service_type(), stored.storage_type()), (empty.service_type(), empty.storage_type()));
     assert_eq!(stored.persistence_type(), empty.persistence_type());
@@ -101,7 +101,7 @@ fn zero_values_of_a_remote_machine_that_older_clients_write_mean_the_defaults() 
     .unwrap();
     assert_eq!((spec.effective_port(), spec.effective_user()), (22, "root"));
     assert_eq!(spec.effective_working_dir(), "/etc/k0smotron");
-    assert_eq!((spec.ssh_key_secret(), spec.wanted_pool()), (None, None));
+    assert_eq!((spec.ssh_key_secret(), spec.desired_pool()), (None, None));
     // Root needs no sudo.
     assert!(!spec.needs_sudo());
     assert_eq!(spec.deadlines().total.as_secs(), 3600);

@@ -114,9 +114,9 @@ pub(crate) fn indented(text: &str, by: usize) -> String {
 }
 
 /// A template as a block, the only style in which neither its tags nor their values need escapes. `column` is where
-/// its key or dash will be, and `wanted` where its lines should begin.
-fn template(text: &str, column: usize, wanted: usize) -> Option<String> {
-    let (text, by) = (jinja::normalized(text), wanted.saturating_sub(column).max(2));
+/// its key or dash will be, and `desired` where its lines should begin.
+fn template(text: &str, column: usize, desired: usize) -> Option<String> {
+    let (text, by) = (jinja::normalized(text), desired.saturating_sub(column).max(2));
     let lines = indented(&jinja::for_block(&text, column + by), by);
     let block = if text.ends_with('\n') { format!("|{by}+\n{lines}") } else { format!("|{by}-\n{lines}\n") };
     text.chars().all(printable).then_some(block)

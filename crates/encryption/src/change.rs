@@ -53,9 +53,9 @@ impl Change {
 }
 
 /// The keyring with which a cluster starts from a Snapshot.
-pub fn restored(ring: Option<Keyring>, sealed: Option<&Keyring>, wanted: i32, key: [u8; 32]) -> Keyring {
+pub fn restored(ring: Option<Keyring>, sealed: Option<&Keyring>, desired: i32, key: [u8; 32]) -> Keyring {
     let ring = ring.or_else(|| sealed.cloned());
-    let mut ring = ring.unwrap_or_else(|| Change::Create(Start::WithData, wanted).apply(None, key));
-    ring.receive(sealed, wanted);
+    let mut ring = ring.unwrap_or_else(|| Change::Create(Start::WithData, desired).apply(None, key));
+    ring.receive(sealed, desired);
     ring
 }

@@ -59,7 +59,7 @@ pub struct Facts<'a> {
     /// The name of the cluster.
     pub cluster: &'a str,
     /// The `keyGeneration` of the spec that is followed.
-    pub wanted: Option<i32>,
+    pub desired: Option<i32>,
     /// The key Secret.
     pub found: Found<'a>,
     /// Something besides `servers` shows that the cluster has had keys.
@@ -110,7 +110,8 @@ pub fn next(facts: &Facts<'_>) -> Next {
         return Next::Write(Change::Reopen);
     }
     // A Secret that a user has created again may not say that its key has yet to write.
-    let raised = facts.wanted.filter(|wanted| *wanted > ring.generation || ring.writer() == Keyring::PLAIN);
+    let raised =
+        facts.desired.filter(|desired| *desired > ring.generation || ring.writer() == Keyring::PLAIN);
     if ring.rewritten && raised.is_none() {
         return Next::Done(ring.generation);
     }
@@ -146,14 +147,14 @@ fn brief(stamp: &str) -> String {
 
 fn without_keys(facts: &Facts<'_>) -> Next {
     let had_keys = facts.had_keys || facts.servers.iter().any(|it| it.stamp != Keyring::PLAIN);
-    match (facts.found, facts.wanted, facts.start) {
+    match (facts.found, facts.desired, facts.start) {
         (Found::Other, ..) if had_keys => {
             unusable(facts, &format!("is damaged, or has more than {} keys", Keyring::MOST_KEYS))
         }
         (Found::Nothing, Some(_), None) => Next::AwaitRestore,
         _ if had_keys => unusable(facts, "is missing"),
         (_, None, _) => Next::Off,
-        (Found::Nothing, Some(wanted), Some(start)) => Next::Write(Change::Create(start, wanted)),
+        (Found::Nothing, Some(desired), Some(start)) => Next::Write(Change::Create(start, desired)),
         _ => Next::Unusable(in_the_way(facts.cluster)),
     }
 }
@@ -235,22 +236,22 @@ impl Next {
 /// keyring that has lost its generation passes for any.
 pub fn errors(
     cluster: &str,
-    wanted: Option<i32>,
+    desired: Option<i32>,
     ring: Option<&KeyringFact>,
     loses_data: bool,
 ) -> Option<ValidationError> {
     let present = ring.map(|it| it.generation);
-    let remedy = if wanted < present {
+    let remedy = if desired < present {
         format!(
             "cannot be lowered or removed; set it to {}, as in Secret {}, or delete that Secret if it is left from a \
              former cluster whose data is no longer needed",
             present?.max(1),
             secret_name(cluster)
         )
-    } else if wanted > present && loses_data && present != Some(0) {
+    } else if desired > present && loses_data && present != Some(0) {
         "can be set only at creation, because a rollout would delete this sqlite database; undo the change"
             .to_owned()
-    } else if wanted > present && ring.is_some_and(|it| it.names.len() >= FULL) {
+    } else if desired > present && ring.is_some_and(|it| it.names.len() >= FULL) {
         format!(
             "cannot be raised, because Secret {} has reached the limit of {FULL} keys; remove the oldest ones as \
              \"Removing old keys\" in the manual describes",
@@ -259,20 +260,20 @@ pub fn errors(
     } else {
         return None;
     };
-    Some(ValidationError::new(FIELD, wanted.map_or_default(|it| it.to_string()), remedy))
+    Some(ValidationError::new(FIELD, desired.map_or_default(|it| it.to_string()), remedy))
 }
 
 /// Why a Snapshot with the keys `sealed` cannot be restored.
 pub fn misfit(
     cluster: &str,
-    wanted: Option<i32>,
+    desired: Option<i32>,
     found: Found<'_>,
     sealed: Option<&KeyringFact>,
 ) -> Option<String> {
-    match (wanted, sealed) {
+    match (desired, sealed) {
         (None, Some(sealed)) => {
             Some(format!("its Secrets are encrypted; set {FIELD}: {}", sealed.generation.max(1)))
         }
-        _ => (wanted.is_some() && found == Found::Other).then(|| in_the_way(cluster)),
+        _ => (desired.is_some() && found == Found::Other).then(|| in_the_way(cluster)),
     }
 }

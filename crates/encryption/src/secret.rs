@@ -64,9 +64,9 @@ pub async fn restore<K>(
     reconcile: &Reconcile<K>,
     place: Place<'_>,
     sealed: Option<&Keyring>,
-    wanted: i32,
+    desired: i32,
 ) -> anyhow::Result<bool> {
-    update(reconcile, place, |ring, key| Some(restored(ring, sealed, wanted, key))).await
+    update(reconcile, place, |ring, key| Some(restored(ring, sealed, desired, key))).await
 }
 
 async fn update<K>(

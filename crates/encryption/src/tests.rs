@@ -40,10 +40,10 @@ fn a_keyring_has_a_limited_number_of_keys() {
 
 #[test]
 fn a_full_keyring_gets_no_further_key() {
-    let refusal = |count: usize, wanted| {
+    let refusal = |count: usize, desired| {
         let names = (0..count).map(|it| it.to_string()).collect();
         let ring = pki::KeyringFact { names, generation: 7, ..pki::KeyringFact::default() };
-        errors("c", Some(wanted), Some(&ring), false).map(|it| it.remedy)
+        errors("c", Some(desired), Some(&ring), false).map(|it| it.remedy)
     };
     assert_eq!((refusal(499, 8), refusal(500, 7)), (None, None));
     assert!(refusal(500, 8).unwrap().contains("Removing old keys"));

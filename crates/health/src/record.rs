@@ -19,7 +19,7 @@ const LARGEST: usize = 32 << 10;
 #[derive(Clone, Debug, Default)]
 pub struct Config<'a> {
     /// What the spec asks for.
-    pub wanted: Value,
+    pub desired: Value,
     /// Values that tell from which versions and specs the replicas were made.
     pub revisions: BTreeSet<String>,
     /// The record in the status.
@@ -29,7 +29,7 @@ pub struct Config<'a> {
 impl<'a> Config<'a> {
     /// What the workload cluster should have.
     pub fn in_force(&self) -> Value {
-        let mut part = self.wanted.clone();
+        let mut part = self.desired.clone();
         if let Some(replacement) = self.rolled_back().and_then(|it| sections(&it.replacement))
             && let Value::Object(part) = &mut part
         {
@@ -134,13 +134,13 @@ impl<'a> Config<'a> {
     /// The paths of the settings in which the spec differs from these.
     pub(crate) fn differences(&self, other: &str) -> Vec<String> {
         let mut paths = Vec::new();
-        let [wanted, other] = [&*settings(&self.wanted), other].map(|text| json!(sections(text)));
-        differences(&wanted, &other, "", &mut paths);
+        let [desired, other] = [&*settings(&self.desired), other].map(|text| json!(sections(text)));
+        differences(&desired, &other, "", &mut paths);
         paths
     }
 
     fn digest(&self) -> String {
-        k0s::digest(&json!(settings(&self.wanted)))
+        k0s::digest(&json!(settings(&self.desired)))
     }
 }
 

@@ -151,7 +151,7 @@ fn components_that_are_disabled_or_listen_elsewhere_are_not_probed() {
 /// A control plane whose spec and status change.
 #[derive(Default)]
 struct Plane {
-    wanted: Value,
+    desired: Value,
     revisions: Vec<String>,
     record: Option<HealthStatus>,
 }
@@ -159,15 +159,15 @@ struct Plane {
 impl Plane {
     fn config(&self) -> Config<'_> {
         Config {
-            wanted: self.wanted.clone(),
+            desired: self.desired.clone(),
             revisions: self.revisions.iter().cloned().collect(),
             record: self.record.as_ref(),
         }
     }
 
     /// Applies the configuration, and returns what is in force after this outcome.
-    fn applies(&mut self, wanted: Value, trial: Trial, acceptance: Option<Acceptance>) -> Value {
-        self.wanted = wanted;
+    fn applies(&mut self, desired: Value, trial: Trial, acceptance: Option<Acceptance>) -> Value {
+        self.desired = desired;
         let config = k0s::digest(&self.config().in_force());
         let state = if let Trial::Failed(_, how) = trial { State::Failing(how) } else { State::Working };
         let states = BTreeMap::from([((Scheduler, "a".to_owned()), state)]);
@@ -222,9 +222,9 @@ fn h_106_the_settings_of_the_other_component_stay_unless_it_fails_too() {
         part["controllerManager"] = json!({"extraArgs": {"new": "1"}});
         part
     };
-    let wanted = with_manager(flag("typo"));
-    assert_eq!(plane.applies(wanted.clone(), FAILED, None), with_manager(flag("v")));
-    assert_eq!(plane.applies(wanted, Trial::Failed(ControllerManager, Failure::Down), None), flag("v"));
+    let desired = with_manager(flag("typo"));
+    assert_eq!(plane.applies(desired.clone(), FAILED, None), with_manager(flag("v")));
+    assert_eq!(plane.applies(desired, Trial::Failed(ControllerManager, Failure::Down), None), flag("v"));
 }
 
 #[test]

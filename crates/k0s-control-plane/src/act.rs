@@ -37,8 +37,8 @@ pub async fn act(
     };
     match action {
         Action::Keys(action) => {
-            let wanted = endpoint::kubeconfig(observed, objects::wanted_keys(observed, cluster));
-            return controller.keys.act(reconcile, &wanted, action).await;
+            let desired = endpoint::kubeconfig(observed, objects::desired_keys(observed, cluster));
+            return controller.keys.act(reconcile, &desired, action).await;
         }
         Action::Tunnel(action) => {
             return tunnel::act(controller, reconcile, (observed, cluster), action).await;

@@ -272,7 +272,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
                 "k0s {} stops an etcd member before it removes it, so the only controller could not leave \
                  after its replacement has joined; use three replicas, updateStrategy InPlace, or k0s \
                  v1.35.5 or later",
-                observed.object.spec.wanted_version().unwrap_or_default()
+                observed.object.spec.desired_version().unwrap_or_default()
             ),
         ),
         Cause::RolloutPaused => (

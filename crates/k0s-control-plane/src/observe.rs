@@ -123,9 +123,9 @@ async fn read_keys(
     observed: &mut Observed,
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
-    let plain = objects::wanted_keys(observed, cluster);
+    let plain = objects::desired_keys(observed, cluster);
     let for_users = for_users(observed, plain.clone());
-    let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
+    let further = for_users.iter().flat_map(keys::DesiredKeys::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
     observed.keys =
         keys::check(needed_keys(observed), &endpoint::kubeconfig(observed, plain), &secrets, reconcile.now);

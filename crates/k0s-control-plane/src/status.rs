@@ -112,7 +112,7 @@ impl Report<'_> {
         {
             *versions.entry(version).or_default() += 1;
         }
-        let notation = object.spec.wanted_version().unwrap_or_default();
+        let notation = object.spec.desired_version().unwrap_or_default();
         let versions: Vec<_> = versions
             .into_iter()
             .map(|(version, replicas)| VersionCount {

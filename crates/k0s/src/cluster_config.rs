@@ -72,13 +72,13 @@ impl ClusterConfig {
             }
         };
         respell(&mut object);
-        for (key, wanted) in [("apiVersion", API_VERSION), ("kind", KIND)] {
+        for (key, desired) in [("apiVersion", API_VERSION), ("kind", KIND)] {
             match object.get(key).filter(|given| **given != "") {
                 None | Some(Value::Null) => {
-                    object.insert(key.to_owned(), wanted.into());
+                    object.insert(key.to_owned(), desired.into());
                 }
-                Some(found) if found == wanted => {}
-                Some(found) => return Err(error(key, format!("{found} must be {wanted:?} or be removed"))),
+                Some(found) if found == desired => {}
+                Some(found) => return Err(error(key, format!("{found} must be {desired:?} or be removed"))),
             }
         }
         for section in ["spec", "metadata"] {

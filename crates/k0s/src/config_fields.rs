@@ -199,7 +199,7 @@ impl<'a> Check<'a> {
 }
 
 fn wrong_type(type_: &Type, found: &Value) -> String {
-    let wanted = match type_ {
+    let desired = match type_ {
         Type::Text => "a string",
         Type::Bool => "true or false",
         Type::Integer(..) => "a number",
@@ -213,7 +213,7 @@ fn wrong_type(type_: &Type, found: &Value) -> String {
         (Type::Bool | Type::Integer(..), Value::String(_)) => "; write it without quotes",
         _ => "",
     };
-    format!("must be {wanted}, not {}{remedy}", type_of(found))
+    format!("must be {desired}, not {}{remedy}", type_of(found))
 }
 
 /// The type of a value, for messages.

@@ -9,14 +9,14 @@ pub fn config_patch(old: &Members, new: &Members) -> Members {
     let none = Members::new();
     let mut patch = Members::new();
     for key in old.keys().chain(new.keys()) {
-        let [is, wanted] = [old, new].map(|members| members.get(key).unwrap_or(&Value::Null));
-        let [inner_is, inner_wanted] =
-            [is, wanted].map(|it| it.as_object().or(it.is_null().then_some(&none)));
-        let change = match inner_is.zip(inner_wanted) {
-            Some((is, wanted)) => {
-                Some(config_patch(is, wanted)).filter(|it| !it.is_empty()).map(Value::Object)
+        let [is, desired] = [old, new].map(|members| members.get(key).unwrap_or(&Value::Null));
+        let [inner_is, inner_desired] =
+            [is, desired].map(|it| it.as_object().or(it.is_null().then_some(&none)));
+        let change = match inner_is.zip(inner_desired) {
+            Some((is, desired)) => {
+                Some(config_patch(is, desired)).filter(|it| !it.is_empty()).map(Value::Object)
             }
-            None => (is != wanted).then(|| wanted.clone()),
+            None => (is != desired).then(|| desired.clone()),
         };
         patch.extend(change.map(|change| (key.clone(), change)));
     }

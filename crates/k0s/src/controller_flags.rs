@@ -63,8 +63,8 @@ pub fn is_disabled<S: AsRef<str>>(arguments: &[S], component: &str) -> bool {
 }
 
 /// Adds components to the last list of the user, or adds a list.
-fn disable_components(arguments: &mut Vec<String>, wanted: &[&str]) {
-    let missing: Vec<_> = wanted.iter().copied().filter(|name| !is_disabled(arguments, name)).collect();
+fn disable_components(arguments: &mut Vec<String>, desired: &[&str]) {
+    let missing: Vec<_> = desired.iter().copied().filter(|name| !is_disabled(arguments, name)).collect();
     if missing.is_empty() {
         return;
     }

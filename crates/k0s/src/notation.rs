@@ -40,19 +40,19 @@ impl Notation {
     }
 }
 
-/// `running` in the notation of `wanted`: the text of `wanted` itself if both are the same version, otherwise the
+/// `running` in the notation of `desired`: the text of `desired` itself if both are the same version, otherwise the
 /// numbers of `running` with the same kind of suffix (`+k0s.N`, `-k0s.N`, `+k0s` or none).
-pub fn in_notation(running: &str, wanted: &str) -> String {
-    let (Ok(is), Ok(want)) = (Version::parse_lenient(running), Version::parse_lenient(wanted)) else {
+pub fn in_notation(running: &str, desired: &str) -> String {
+    let (Ok(is), Ok(want)) = (Version::parse_lenient(running), Version::parse_lenient(desired)) else {
         return running.to_owned();
     };
     let same_build = want.build().is_none_or(|build| is.completed().build() == Some(build));
     if is.numbers() == want.numbers() && is.prerelease() == want.prerelease() && same_build {
-        return wanted.to_owned();
+        return desired.to_owned();
     }
     let [major, minor, patch] = is.numbers();
     let prerelease = is.prerelease().map_or_default(|text| format!("-{text}"));
-    let suffix = Notation::of(wanted).suffix(is.completed().build().unwrap_or_default());
+    let suffix = Notation::of(desired).suffix(is.completed().build().unwrap_or_default());
     format!("v{major}.{minor}.{patch}{prerelease}{suffix}")
 }
 
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn k_18_a_version_is_written_in_the_notation_of_the_spec() {
-        for (running, wanted, expected) in [
+        for (running, desired, expected) in [
             ("v1.36.3-k0s.0", "v1.36.3+k0s", "v1.36.3+k0s"),
             ("v1.36.3+k0s.0", "v1.36.3", "v1.36.3"),
             ("v1.36.3+k0s.0", "v1.36.3+k0s.0", "v1.36.3+k0s.0"),
@@ -71,7 +71,7 @@ mod tests {
             ("v1.36.0-rc.1+k0s.0", "v1.36.0+k0s", "v1.36.0-rc.1+k0s"),
             ("v1.36.3+k0s.1", "v1.36.3+k0s.2", "v1.36.3+k0s.1"),
         ] {
-            assert_eq!(in_notation(running, wanted), expected, "{running} for {wanted}");
+            assert_eq!(in_notation(running, desired), expected, "{running} for {desired}");
         }
     }
 }

@@ -28,8 +28,8 @@ impl Ranges {
     /// Puts these ranges back into a configuration to which `network` has given others, and says whether it has. The
     /// user's `own` stay, so that a change of those is still refused.
     pub fn keep_in(&self, config: &mut Map<String, Value>, own: &Self, network: &ClusterNetwork) -> bool {
-        let (running, wanted) = (self.as_config().network(), Self::of(config).as_config().network());
-        let differs = |field: &&str| running[field] != wanted[field] && !own.0.contains_key(*field);
+        let (running, desired) = (self.as_config().network(), Self::of(config).as_config().network());
+        let differs = |field: &&str| running[field] != desired[field] && !own.0.contains_key(*field);
         let families = |ranges: &Self| ranges.effective()[0].len();
         let loses_family = families(&Self::of(config)) < families(self) && !own.0.contains_key("dualStack");
         if (network.pods.is_none() && network.services.is_none())

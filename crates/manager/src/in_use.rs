@@ -125,13 +125,13 @@ async fn write(client: &Client, mode: Mode, namespace: Option<&str>, uses: &Uses
     let stored = [json!(apis[0].get_opt(&name).await?), json!(apis[1].get_opt(&name).await?)];
     let names =
         names(uses, namespace, stored[1]["metadata"]["annotations"][NAMES].as_str().unwrap_or_default());
-    for ((api, stored), wanted) in apis.iter().zip(stored).zip(objects(mode, &names)) {
+    for ((api, stored), desired) in apis.iter().zip(stored).zip(objects(mode, &names)) {
         let mut merged = stored.clone();
-        k0s::merge(&mut merged, wanted.clone());
+        k0s::merge(&mut merged, desired.clone());
         if names.is_empty() && !stored.is_null() {
             api.delete(&name, &DeleteParams::default()).await?;
         } else if !names.is_empty() && merged != stored {
-            api.patch(&name, &PatchParams::apply("k0smotron-in-use").force(), &Patch::Apply(wanted)).await?;
+            api.patch(&name, &PatchParams::apply("k0smotron-in-use").force(), &Patch::Apply(desired)).await?;
         }
     }
     Ok(())
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn p_53_a_name_is_given_up_only_when_its_kinds_are_known_to_have_no_objects() {
-        for (a, b, stored, wanted) in [
+        for (a, b, stored, desired) in [
             (Nowhere, Nowhere, "a.io,b.io,own", ""),
             (Elsewhere, Nowhere, "a.io,own", "a.io"),
             (Elsewhere, InOwnNamespace, "", "a.io,b.io,own"),
@@ -177,7 +177,7 @@ mod tests {
             (NotListed, Nowhere, "b.io,own", ""),
         ] {
             let uses = Uses::from([("a.io".to_owned(), a), ("b.io".to_owned(), b)]);
-            assert_eq!(names(&uses, Some("own"), stored), wanted, "{uses:?} after {stored:?}");
+            assert_eq!(names(&uses, Some("own"), stored), desired, "{uses:?} after {stored:?}");
         }
     }
 }

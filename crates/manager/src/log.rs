@@ -23,8 +23,8 @@ impl Level {
     }
 
     /// Sets it to a level, to a filter for each module, or to a number as other Kubernetes programs use it.
-    pub fn set(&self, wanted: &str) -> anyhow::Result<()> {
-        let text = wanted.parse::<i64>().map_or_else(|_| wanted.to_owned(), of_number);
+    pub fn set(&self, desired: &str) -> anyhow::Result<()> {
+        let text = desired.parse::<i64>().map_or_else(|_| desired.to_owned(), of_number);
         self.filter.reload(filter(&text)?).context("cannot change the log level")?;
         *self.text.lock().unwrap_or_else(PoisonError::into_inner) = text;
         Ok(())

@@ -18,7 +18,7 @@ fn the_committed_bundles_are_up_to_date() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let of_managers = Bundle::ALL.map(|bundle| (bundle.name(), bundle.file()));
     for (name, file) in of_managers.into_iter().chain([(extension::NAME, extension::FILE)]) {
-        let wanted = bundle::named(name, IMAGE).unwrap();
+        let desired = bundle::named(name, IMAGE).unwrap();
         let charts: &[&str] = match name {
             "all" | "standalone" => &["k0smotron", "k0smotron-crds"],
             extension::NAME => &["k0smotron"],
@@ -28,11 +28,11 @@ fn the_committed_bundles_are_up_to_date() {
         for path in copies.map(|copy| folder.join(copy)).chain([folder.join(file)]) {
             assert!(!path.is_symlink(), "Flux would drop the symbolic link {}", path.display());
             if std::env::var_os("UPDATE_BUNDLES").is_some() {
-                std::fs::write(&path, &wanted).unwrap();
+                std::fs::write(&path, &desired).unwrap();
             }
             let found = std::fs::read_to_string(&path).unwrap_or_default();
             assert!(
-                found == wanted,
+                found == desired,
                 "{} is out of date; run UPDATE_BUNDLES=1 cargo test -p manager --test bundles",
                 path.display()
             );

@@ -26,10 +26,10 @@ fn each_example_and_cloud_template_is_listed_and_has_the_objects_that_it_refers_
     for name in [files("docs/examples")?, files(CLOUDS)?].concat() {
         ensure!(MANIFESTS.iter().any(|(file, _)| name == *file), "add {name} to MANIFESTS");
         let objects = objects(&name)?;
-        for wanted in objects.iter().flat_map(references) {
+        for desired in objects.iter().flat_map(references) {
             let fits =
-                |one: &Value| one["kind"] == wanted["kind"] && one["metadata"]["name"] == wanted["name"];
-            ensure!(objects.iter().any(fits), "{name} lacks {wanted}");
+                |one: &Value| one["kind"] == desired["kind"] && one["metadata"]["name"] == desired["name"];
+            ensure!(objects.iter().any(fits), "{name} lacks {desired}");
         }
     }
     Ok(())

@@ -72,12 +72,12 @@ pub fn trouble(facts: &Facts, machine: &MachineFact, one: Option<&Controller>) -
     let is_lost = one.is_some_and(|one| is_down(one) && !one.updating)
         && lost_after.is_some_and(|after| machine.is_unhealthy_for(after, facts.now));
     // A first controller that nobody can see is more often behind a wrong load balancer than broken.
-    let is_wanted = machine.mark.is_some() || (lost_after.is_some() && facts.initialized);
+    let is_desired = machine.mark.is_some() || (lost_after.is_some() && facts.initialized);
     let has_not_joined = one.is_none_or(|one| one.role == Role::Joiner) && machine.is_overdue(facts.now);
     match machine.mark {
         _ if machine.skip_remediation || machine.deletion.is_some() => None,
         Some(Mark::Forced) => Some(Trouble::Forced),
-        _ if has_not_joined && is_wanted => Some(Trouble::NeverJoined),
+        _ if has_not_joined && is_desired => Some(Trouble::NeverJoined),
         _ if machine.host_gone && machine.is_unhealthy_for(HOST_GONE_AFTER, facts.now) => {
             Some(Trouble::HostGone)
         }

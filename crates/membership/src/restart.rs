@@ -31,7 +31,7 @@ impl Facts {
     }
 
     /// The digest that our Plan needs to be still wanted.
-    pub(crate) fn wanted_digest(&self) -> Option<&String> {
+    pub(crate) fn desired_digest(&self) -> Option<&String> {
         match self.restart_plan() {
             Some(_) => self.restarts.as_ref().map(|restarts| &restarts.digest),
             None => self.update.as_ref(),

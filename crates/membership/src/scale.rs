@@ -140,9 +140,9 @@ pub fn missed_least<'a>(
         let leads = one.lease.is_some_and(|lease| lease.holder == leader.holder);
         let neighbours =
             members.active().filter(|other| other.machine.failure_domain == machine.failure_domain).count();
-        let wanted = Reverse((machine.node_unready, machine.delete_first, machine.outdated, neighbours));
+        let desired = Reverse((machine.node_unready, machine.delete_first, machine.outdated, neighbours));
         // A Machine that skips its leave would take a vote with it.
-        (machine.paused || machine.skip_leave || keeps_endpoint(one), wanted, leads, machine.created)
+        (machine.paused || machine.skip_leave || keeps_endpoint(one), desired, leads, machine.created)
     };
     match members.active().filter(|one| which(one)).min_by_key(order) {
         None => Err(Cause::AllLost),

@@ -145,7 +145,7 @@ pub fn beside_plan(members: &Members, step: Step) -> Step {
         return if repairs == Some(false) { Step::Wait(Cause::ForeignPlan) } else { step };
     }
     let is_obsolete =
-        facts.hold.is_some() || (facts.replicas.is_some() && facts.wanted_digest() != Some(&plan.digest));
+        facts.hold.is_some() || (facts.replicas.is_some() && facts.desired_digest() != Some(&plan.digest));
     let is_stalled = stalls_at(plan).is_some_and(|at| facts.now >= at);
     match (repairs, step) {
         _ if is_obsolete => Step::CancelUpdate,

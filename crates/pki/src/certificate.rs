@@ -81,7 +81,7 @@ impl Ca {
         let Some(ca_key) = self.key() else {
             return Err(PkiError::SigningKeyMissing {
                 subject: self.subject().to_owned(),
-                wanted: template.common_name.clone(),
+                desired: template.common_name.clone(),
             });
         };
         if self.not_after() <= now {

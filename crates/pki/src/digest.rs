@@ -33,7 +33,7 @@ fn feed(hash: &mut Sha256, text: &[u8]) -> Result<(), PkiError> {
         .filter(|block| block.tag() == "CERTIFICATE" || block.tag().ends_with("PUBLIC KEY"))
         .collect();
     if blocks.is_empty() {
-        return Err(PkiError::Missing { what, wanted: "CERTIFICATE" });
+        return Err(PkiError::Missing { what, desired: "CERTIFICATE" });
     }
     hash.update(blocks.len().to_be_bytes());
     for block in blocks {

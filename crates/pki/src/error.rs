@@ -4,12 +4,12 @@
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PkiError {
     /// The text contains no PEM block with the wanted label.
-    #[error("the {what} has no PEM block {wanted:?}; store the {what} in PEM format")]
+    #[error("the {what} has no PEM block {desired:?}; store the {what} in PEM format")]
     Missing {
         /// Which text, as users call it.
         what: &'static str,
         /// The label.
-        wanted: &'static str,
+        desired: &'static str,
     },
     /// The text or one of its blocks cannot be read.
     #[error("{what} cannot be read: {why}")]
@@ -38,13 +38,13 @@ pub enum PkiError {
     },
     /// A certificate is needed, and the private key of the CA is missing.
     #[error(
-        "the certificate {wanted:?} cannot be signed, because the private key of CA {subject:?} is missing; add it as tls.key, or provide the certificate too"
+        "the certificate {desired:?} cannot be signed, because the private key of CA {subject:?} is missing; add it as tls.key, or provide the certificate too"
     )]
     SigningKeyMissing {
         /// Subject of the CA.
         subject: String,
         /// Common name of the certificate.
-        wanted: String,
+        desired: String,
     },
     /// The CA has expired.
     #[error("CA {subject:?} has expired at {not_after}; a new CA is needed")]

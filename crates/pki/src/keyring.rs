@@ -145,16 +145,16 @@ impl Keyring {
         self.fact.rewritten = false;
     }
 
-    /// Adds what reads a Snapshot with these keys. No API server may run. The generation becomes at most `wanted`,
+    /// Adds what reads a Snapshot with these keys. No API server may run. The generation becomes at most `desired`,
     /// because a new cluster counts anew.
-    pub fn receive(&mut self, sealed: Option<&Self>, wanted: i32) {
+    pub fn receive(&mut self, sealed: Option<&Self>, desired: i32) {
         self.switch();
         let sealed = sealed.cloned().unwrap_or_else(Self::plain);
         for name in &sealed.fact.names {
             self.append(name);
         }
         self.keys.extend(sealed.keys);
-        (self.fact.generation, self.fact.rewritten) = (self.fact.generation.min(wanted), false);
+        (self.fact.generation, self.fact.rewritten) = (self.fact.generation.min(desired), false);
     }
 
     /// A key is named after its digest, so that names never collide after a restore, and a damaged key shows.

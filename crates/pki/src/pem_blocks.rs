@@ -14,7 +14,7 @@ pub(crate) fn certificates(what: &'static str, text: &[u8]) -> Result<Vec<Vec<u8
         .map(Pem::into_contents)
         .collect();
     if found.is_empty() {
-        return Err(PkiError::Missing { what, wanted: CERTIFICATE });
+        return Err(PkiError::Missing { what, desired: CERTIFICATE });
     }
     Ok(found)
 }
@@ -35,7 +35,7 @@ pub(crate) fn private_key(text: &[u8]) -> Result<Vec<u8>, PkiError> {
             _ => {}
         }
     }
-    Err(PkiError::Missing { what, wanted: "PRIVATE KEY" })
+    Err(PkiError::Missing { what, desired: "PRIVATE KEY" })
 }
 
 /// Every block of the text.

@@ -20,13 +20,15 @@ pub fn check_service_account(public: &[u8], private: &[u8]) -> Result<(), PkiErr
     let pair = key::parse(private)?;
     let blocks = pem_blocks::blocks(what, public)?;
     // Cluster API and k0s also accept a certificate in place of the public key.
-    let wanted = key::public_der(&pair);
+    let desired = key::public_der(&pair);
     let mut observed = false;
     for block in &blocks {
         let fits = match block.tag() {
-            PUBLIC_KEY => block.contents() == wanted,
+            PUBLIC_KEY => block.contents() == desired,
             "RSA PUBLIC KEY" => key::is_rsa(&pair) && block.contents() == pair.der_bytes(),
-            "CERTIFICATE" => crate::ca::parse_certificate(what, block.contents())?.public_key().raw == wanted,
+            "CERTIFICATE" => {
+                crate::ca::parse_certificate(what, block.contents())?.public_key().raw == desired
+            }
             _ => continue,
         };
         if fits {
@@ -37,5 +39,5 @@ pub fn check_service_account(public: &[u8], private: &[u8]) -> Result<(), PkiErr
     if observed {
         return Err(PkiError::KeyMismatch { what });
     }
-    Err(PkiError::Missing { what, wanted: PUBLIC_KEY })
+    Err(PkiError::Missing { what, desired: PUBLIC_KEY })
 }

@@ -128,7 +128,9 @@ fn a_ca_that_cannot_sign_is_refused_with_the_reason() {
     assert!(mismatch.to_string().contains("does not belong"), "{mismatch}");
 
     let unsigned = Ca::parse(certificate, None).unwrap().issue(&admin(), now()).unwrap_err();
-    assert!(matches!(&unsigned, PkiError::SigningKeyMissing { wanted, .. } if wanted == "kubernetes-admin"));
+    assert!(
+        matches!(&unsigned, PkiError::SigningKeyMissing { desired, .. } if desired == "kubernetes-admin")
+    );
 
     let issued = Ca::from_pair(&pair).unwrap().issue(&admin(), now()).unwrap();
     let not_a_ca = Ca::from_pair(&issued).unwrap_err();

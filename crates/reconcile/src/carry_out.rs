@@ -213,18 +213,18 @@ impl<C: Controller> Driver<C> {
         failed: bool,
         writer: &Writer,
     ) -> anyhow::Result<()> {
-        let Some(wanted) = &plan.status else {
+        let Some(desired) = &plan.status else {
             return if failed { Ok(()) } else { self.clear_failure(key, live, writer).await };
         };
-        let mut wanted = serde_json::to_value(wanted).context("cannot serialise the status")?;
+        let mut desired = serde_json::to_value(desired).context("cannot serialise the status")?;
         let summary = crate::kstatus::summary(&C::SUMMARY, &plan.conditions);
         if summary.as_ref().is_some_and(|it| it.type_ == STALLED) && live["observedGeneration"].is_number() {
             // kstatus reads no condition while this lags.
-            set(&mut wanted, "observedGeneration", entry.generation().into());
+            set(&mut desired, "observedGeneration", entry.generation().into());
         } else if failed {
             // The spec of this generation does not have its full effect yet.
             set(
-                &mut wanted,
+                &mut desired,
                 "observedGeneration",
                 live.get("observedGeneration").cloned().unwrap_or_default(),
             );
@@ -235,9 +235,9 @@ impl<C: Controller> Driver<C> {
                 all.push(pause::condition(None));
             }
             all.extend(summary);
-            set(&mut wanted, "conditions", status::conditions(&all, live, entry.generation(), clock::now()));
+            set(&mut desired, "conditions", status::conditions(&all, live, entry.generation(), clock::now()));
         }
-        self.write_status(key, live, &wanted, writer).await
+        self.write_status(key, live, &desired, writer).await
     }
 
     /// Writes one condition, and leaves the others as they are.
@@ -253,19 +253,19 @@ impl<C: Controller> Driver<C> {
         all.retain(|other| other["type"] != condition.type_);
         let with_times = status::conditions(std::slice::from_ref(condition), live, generation, clock::now());
         all.extend(with_times.as_array().into_iter().flatten().cloned());
-        let mut wanted = live.clone();
-        set(&mut wanted, "conditions", all.into());
-        self.write_status(key, live, &wanted, writer).await
+        let mut desired = live.clone();
+        set(&mut desired, "conditions", all.into());
+        self.write_status(key, live, &desired, writer).await
     }
 
     pub(crate) async fn write_status(
         &self,
         key: &Key,
         live: &Value,
-        wanted: &Value,
+        desired: &Value,
         writer: &Writer,
     ) -> anyhow::Result<()> {
-        if let Some(patch) = status::merge_patch(live, wanted) {
+        if let Some(patch) = status::merge_patch(live, desired) {
             writer.status(&self.resource, key, &patch).await?;
         }
         Ok(())

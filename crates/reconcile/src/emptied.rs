@@ -11,25 +11,25 @@ pub async fn apply(
     api: &Api<DynamicObject>,
     name: &str,
     how: &PatchParams,
-    wanted: &DynamicObject,
+    desired: &DynamicObject,
 ) -> kube::Result<DynamicObject> {
-    let sent = api.patch(name, how, &Patch::Apply(wanted)).await;
+    let sent = api.patch(name, how, &Patch::Apply(desired)).await;
     // The patch has no precondition, and would outdate that of the apply.
-    let refusal = sent.as_ref().err().filter(|_| wanted.metadata.resource_version.is_none());
-    let Some(patch) = refusal.and_then(|error| patch(error, wanted)) else { return sent };
+    let refusal = sent.as_ref().err().filter(|_| desired.metadata.resource_version.is_none());
+    let Some(patch) = refusal.and_then(|error| patch(error, desired)) else { return sent };
     if api.patch(name, &PatchParams { force: false, ..how.clone() }, &patch).await.is_err() {
         return sent;
     }
-    api.patch(name, how, &Patch::Apply(wanted)).await
+    api.patch(name, how, &Patch::Apply(desired)).await
 }
 
-/// The patch that empties the maps which the API server has refused and which are empty in `wanted`, if there are any.
-fn patch(error: &kube::Error, wanted: &DynamicObject) -> Option<Patch<()>> {
+/// The patch that empties the maps which the API server has refused and which are empty in `desired`, if there are any.
+fn patch(error: &kube::Error, desired: &DynamicObject) -> Option<Patch<()>> {
     let kube::Error::Api(status) = error else { return None };
     let causes = status.details.as_ref()?.causes.iter();
     let operations: Vec<_> = causes
         .map(|cause| format!("/{}", cause.field.replace('.', "/")))
-        .filter(|path| wanted.data.pointer(path) == Some(&json!({})))
+        .filter(|path| desired.data.pointer(path) == Some(&json!({})))
         .map(|path| json!({"op": "replace", "path": path, "value": {}}))
         .collect();
     (!operations.is_empty()).then(|| serde_json::from_value(operations.into()).ok())?.map(Patch::Json)

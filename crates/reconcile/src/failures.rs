@@ -98,14 +98,14 @@ impl<C: Controller> Driver<C> {
 
     /// Removes the report of a failure that is over, where no status replaces it.
     pub(crate) async fn clear_failure(&self, key: &Key, live: &Value, writer: &Writer) -> anyhow::Result<()> {
-        let mut wanted = live.clone();
+        let mut desired = live.clone();
         if C::REPORTS_PAUSE
-            && let Some(all) = wanted.get_mut("conditions").and_then(Value::as_array_mut)
+            && let Some(all) = desired.get_mut("conditions").and_then(Value::as_array_mut)
         {
             all.retain(|one| {
                 one["type"] != Self::failure_type() || one["reason"] != reason::APPLY_FAILED.name
             });
         }
-        if wanted == *live { Ok(()) } else { self.write_status(key, live, &wanted, writer).await }
+        if desired == *live { Ok(()) } else { self.write_status(key, live, &desired, writer).await }
     }
 }

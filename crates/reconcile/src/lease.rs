@@ -158,8 +158,8 @@ impl Elector {
 
     async fn write(&self, candidate: &mut Candidate) {
         let began = clock::instant();
-        let wanted = candidate.wanted(MicroTime(clock::now()));
-        match self.send(&wanted).await {
+        let desired = candidate.desired(MicroTime(clock::now()));
+        match self.send(&desired).await {
             Ok(Some(lease)) => {
                 let before = candidate.leads();
                 candidate.wrote(lease, began, clock::instant());

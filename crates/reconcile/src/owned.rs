@@ -100,7 +100,7 @@ fn owner(manager: &str, part: Part) -> u64 {
 }
 
 /// The digest that [`Owned`] has after `object` was applied.
-pub(crate) fn wanted_digest(object: &DynamicObject) -> Digest {
+pub(crate) fn desired_digest(object: &DynamicObject) -> Digest {
     let mut value = serde_json::to_value(object).unwrap_or_default();
     if let Some(root) = value.as_object_mut() {
         root.remove("apiVersion");
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn fields_of_others_and_defaults_do_not_count() {
-        let wanted = live(
+        let desired = live(
             json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a", "namespace": "n",
             "labels": {"app": "x"}}, "spec": {"ports": [{"name": "api", "port": 1, "targetPort": 1}], "type": "ClusterIP"}}),
         );
@@ -245,19 +245,19 @@ mod tests {
             "spec": {"clusterIP": "10.0.0.1", "type": "ClusterIP", "ports": [
                 {"name": "other", "port": 2, "protocol": "TCP"}, {"name": "api", "port": 1, "protocol": "TCP", "targetPort": 1}]}}),
         );
-        assert_eq!(owned_digest(&stored), Some(wanted_digest(&wanted)));
+        assert_eq!(owned_digest(&stored), Some(desired_digest(&desired)));
     }
 
     #[test]
     fn an_edited_field_changes_the_digest() {
-        let wanted = live(
+        let desired = live(
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"k": "v"}}),
         );
         let stored = live(
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "managedFields": [
             {"manager": "k0smotron-operator", "operation": "Apply", "fieldsV1": {"f:data": {"f:k": {}}}}]}, "data": {"k": "edited"}}),
         );
-        assert_ne!(owned_digest(&stored), Some(wanted_digest(&wanted)));
+        assert_ne!(owned_digest(&stored), Some(desired_digest(&desired)));
     }
 
     #[test]
@@ -275,15 +275,15 @@ mod tests {
         let stored = live(json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"a": "1", "b": "2"},
             "metadata": {"name": "a", "managedFields": [
                 entry("k0s-one", json!({"f:a": {}})), entry("k0s-two", json!({"f:b": {}}))]}}));
-        let wanted = |data: Value| {
-            wanted_digest(&live(
+        let desired = |data: Value| {
+            desired_digest(&live(
                 json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data}),
             ))
         };
         let owned = owned(&stored);
         let of = |name| owned.digest(FieldManager::new(name), Part::Main).cloned();
-        assert_eq!(of("k0s-one"), Some(wanted(json!({"a": "1"}))));
-        assert_eq!(of("k0s-two"), Some(wanted(json!({"b": "2"}))));
+        assert_eq!(of("k0s-one"), Some(desired(json!({"a": "1"}))));
+        assert_eq!(of("k0s-two"), Some(desired(json!({"b": "2"}))));
         assert!(!owned.has(FieldManager::OPERATOR));
     }
 }

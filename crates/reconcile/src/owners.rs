@@ -23,16 +23,16 @@ pub enum Tie {
 
 impl Tie {
     /// Compares the `owners` of an object with the one that it should have.
-    pub fn of(owners: &[OwnerReference], wanted: &OwnerReference) -> Self {
+    pub fn of(owners: &[OwnerReference], desired: &OwnerReference) -> Self {
         let controls = |owner: &OwnerReference| owner.controller == Some(true);
         let is_controlled = owners.iter().any(controls);
         let is_namesake = |it: &OwnerReference| {
-            (group(it), &it.kind, &it.name) == (group(wanted), &wanted.kind, &wanted.name)
+            (group(it), &it.kind, &it.name) == (group(desired), &desired.kind, &desired.name)
         };
-        match owners.iter().find(|owner| owner.uid == wanted.uid) {
-            Some(found) if controls(wanted) && !controls(found) && is_controlled => Self::Foreign,
-            Some(_) if controls(wanted) && !is_controlled => Self::Outdated,
-            Some(found) if found.api_version != wanted.api_version => Self::Outdated,
+        match owners.iter().find(|owner| owner.uid == desired.uid) {
+            Some(found) if controls(desired) && !controls(found) && is_controlled => Self::Foreign,
+            Some(_) if controls(desired) && !is_controlled => Self::Outdated,
+            Some(found) if found.api_version != desired.api_version => Self::Outdated,
             Some(_) => Self::Current,
             None if owners.iter().any(is_namesake) => Self::Predecessor,
             None if is_controlled => Self::Foreign,
@@ -55,14 +55,14 @@ fn group(owner: &OwnerReference) -> &str {
 pub fn take_back<Action>(
     what: ObjectId,
     meta: &ObjectMeta,
-    wanted: &OwnerReference,
+    desired: &OwnerReference,
 ) -> Option<Effect<Action>> {
     let owners = meta.owner_references.as_deref().unwrap_or_default();
-    if meta.deletion_timestamp.is_some() || !matches!(Tie::of(owners, wanted), Tie::Lost | Tie::Outdated) {
+    if meta.deletion_timestamp.is_some() || !matches!(Tie::of(owners, desired), Tie::Lost | Tie::Outdated) {
         return None;
     }
-    let others = owners.iter().filter(|owner| owner.uid != wanted.uid);
-    let owners: Vec<_> = [wanted].into_iter().chain(others).collect();
+    let others = owners.iter().filter(|owner| owner.uid != desired.uid);
+    let owners: Vec<_> = [desired].into_iter().chain(others).collect();
     Some(Effect::Patch {
         what,
         // The patch replaces the whole list.

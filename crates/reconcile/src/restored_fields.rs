@@ -10,28 +10,32 @@ use serde_json::{Map, Value, json};
 
 use crate::field_manager::FieldManager;
 
-/// The `managedFields` with which `manager` alone owns what `wanted` names in `live`; `None` if it does already.
-pub fn taken_back(live: &DynamicObject, wanted: &DynamicObject, manager: FieldManager) -> Option<Vec<Value>> {
-    let mut wanted = json!(wanted);
+/// The `managedFields` with which `manager` alone owns what `desired` names in `live`; `None` if it does already.
+pub fn taken_back(
+    live: &DynamicObject,
+    desired: &DynamicObject,
+    manager: FieldManager,
+) -> Option<Vec<Value>> {
+    let mut desired = json!(desired);
     // The lists in the metadata are shared by design.
-    wanted["metadata"].as_object_mut()?.retain(|name, _| name == "labels" || name == "annotations");
+    desired["metadata"].as_object_mut()?.retain(|name, _| name == "labels" || name == "annotations");
     let mut entries: Vec<_> =
         live.metadata.managed_fields.iter().flatten().map(|entry| json!(entry)).collect();
     let applies = |entry: &Value| entry["operation"] == "Apply" && entry["subresource"].is_null();
     let mut ours = match entries.iter().position(|entry| applies(entry) && entry["manager"] == manager.name())
     {
         Some(index) => entries.remove(index),
-        None => json!({"manager": manager.name(), "operation": "Apply", "apiVersion": wanted["apiVersion"],
+        None => json!({"manager": manager.name(), "operation": "Apply", "apiVersion": desired["apiVersion"],
             "fieldsType": "FieldsV1", "fieldsV1": {}}),
     };
     let mut changed = false;
     for entry in &mut entries {
         let is_sibling = applies(entry) && entry["manager"].as_str().is_some_and(FieldManager::is_ours);
-        if is_sibling || !entry["subresource"].is_null() || entry["apiVersion"] != wanted["apiVersion"] {
+        if is_sibling || !entry["subresource"].is_null() || entry["apiVersion"] != desired["apiVersion"] {
             continue;
         }
         let Some(fields) = entry["fieldsV1"].as_object_mut() else { continue };
-        let taken = split_off(fields, &wanted);
+        let taken = split_off(fields, &desired);
         changed |= !taken.is_empty();
         unite(&mut ours["fieldsV1"], &taken.into());
     }
@@ -40,16 +44,16 @@ pub fn taken_back(live: &DynamicObject, wanted: &DynamicObject, manager: FieldMa
     changed.then_some(entries)
 }
 
-/// Removes what `wanted` names from a set in the format FieldsV1, and returns it.
-fn split_off(fields: &mut Map<String, Value>, wanted: &Value) -> Map<String, Value> {
+/// Removes what `desired` names from a set in the format FieldsV1, and returns it.
+fn split_off(fields: &mut Map<String, Value>, desired: &Value) -> Map<String, Value> {
     let mut taken = Map::new();
     fields.retain(|key, below| {
         // The key `.` stands for the map itself, which an apply does not need to own.
         let Some(name) = key.strip_prefix("f:") else { return key != "." };
-        match (&wanted[name], below) {
+        match (&desired[name], below) {
             (Value::Null, _) => true,
-            (wanted @ Value::Object(_), Value::Object(below)) if !below.is_empty() => {
-                let part = split_off(below, wanted);
+            (desired @ Value::Object(_), Value::Object(below)) if !below.is_empty() => {
+                let part = split_off(below, desired);
                 if !part.is_empty() {
                     taken.insert(key.clone(), part.into());
                 }

@@ -9,8 +9,8 @@ pub(crate) fn matches(selector: &str, labels: Option<&BTreeMap<String, String>>)
         if let Some((key, values)) = term.split_once(" in ") {
             let values = values.trim().trim_start_matches('(').trim_end_matches(')');
             value(key).is_some_and(|value| values.split(',').any(|one| one.trim() == value))
-        } else if let Some((key, wanted)) = term.split_once('=') {
-            value(key) == Some(wanted.trim_start_matches('=').trim())
+        } else if let Some((key, desired)) = term.split_once('=') {
+            value(key) == Some(desired.trim_start_matches('=').trim())
         } else {
             value(term).is_some()
         }

@@ -8,9 +8,9 @@ use crate::effect::Condition;
 
 /// The conditions as the API server stores them. `lastTransitionTime` stays while the status of a condition is the
 /// same.
-pub fn conditions(wanted: &[Condition], live: &Value, generation: Option<i64>, now: Timestamp) -> Value {
+pub fn conditions(desired: &[Condition], live: &Value, generation: Option<i64>, now: Timestamp) -> Value {
     let live = live.get("conditions").and_then(Value::as_array);
-    wanted
+    desired
         .iter()
         .map(|condition| {
             let same = live
@@ -42,26 +42,26 @@ fn seconds(time: Timestamp) -> String {
 }
 
 /// Whether the status or the reason of a condition differs from the live object.
-pub(crate) fn condition_changed(wanted: &Condition, live: &Value) -> bool {
-    let old = condition(live, wanted.type_);
-    old.is_none_or(|old| old["status"] != wanted.status.as_str() || old["reason"] != wanted.reason)
+pub(crate) fn condition_changed(desired: &Condition, live: &Value) -> bool {
+    let old = condition(live, desired.type_);
+    old.is_none_or(|old| old["status"] != desired.status.as_str() || old["reason"] != desired.reason)
 }
 
 /// Whether the message of a condition differs from the live object.
-pub(crate) fn message_changed(wanted: &Condition, live: &Value) -> bool {
-    condition(live, wanted.type_).is_none_or(|old| old["message"] != wanted.message)
+pub(crate) fn message_changed(desired: &Condition, live: &Value) -> bool {
+    condition(live, desired.type_).is_none_or(|old| old["message"] != desired.message)
 }
 
 pub(crate) fn condition<'a>(live: &'a Value, type_: &str) -> Option<&'a Value> {
     live.get("conditions")?.as_array()?.iter().find(|old| old["type"] == type_)
 }
 
-/// The JSON merge patch that turns `live` into `wanted`; `None` if they are equal.
-pub fn merge_patch(live: &Value, wanted: &Value) -> Option<Value> {
-    match (live, wanted) {
-        (Value::Object(live), Value::Object(wanted)) => {
+/// The JSON merge patch that turns `live` into `desired`; `None` if they are equal.
+pub fn merge_patch(live: &Value, desired: &Value) -> Option<Value> {
+    match (live, desired) {
+        (Value::Object(live), Value::Object(desired)) => {
             let mut patch = Map::new();
-            for (key, value) in wanted.iter().filter(|(_, value)| !value.is_null()) {
+            for (key, value) in desired.iter().filter(|(_, value)| !value.is_null()) {
                 match live.get(key) {
                     None => {
                         patch.insert(key.clone(), value.clone());
@@ -73,12 +73,12 @@ pub fn merge_patch(live: &Value, wanted: &Value) -> Option<Value> {
                     }
                 }
             }
-            for key in live.keys().filter(|key| wanted.get(*key).is_none_or(Value::is_null)) {
+            for key in live.keys().filter(|key| desired.get(*key).is_none_or(Value::is_null)) {
                 patch.insert(key.clone(), Value::Null);
             }
             (!patch.is_empty()).then_some(Value::Object(patch))
         }
-        (live, wanted) => (live != wanted).then(|| wanted.clone()),
+        (live, desired) => (live != desired).then(|| desired.clone()),
     }
 }
 

@@ -22,7 +22,7 @@ use crate::errors::code;
 use crate::expected::{Expected, What};
 use crate::field_manager::FieldManager;
 use crate::objects::NO_VERSION;
-use crate::owned::{Digest, Part, STORED_FORM, forms, is_empty, wanted_digest};
+use crate::owned::{Digest, Part, STORED_FORM, desired_digest, forms, is_empty};
 use crate::redact::redacted;
 use crate::restored_fields::taken_back;
 use crate::stored::Stored;
@@ -170,16 +170,16 @@ impl Writer {
         let key = Key::of(object);
         let caches = self.context.caches_of(&resource.group, &resource.kind);
         let known = caches.iter().find_map(|cache| cache.known(&key, manager, part));
-        let wanted = wanted_digest(object);
-        let wanted_hash = hash(&wanted);
+        let desired = desired_digest(object);
+        let desired_hash = hash(&desired);
         let name = hash((&resource.kind, &key, manager, part));
-        let as_wanted = known.as_ref().is_some_and(|(_, owned)| match owned {
-            Some(owned) => *owned == wanted,
+        let as_desired = known.as_ref().is_some_and(|(_, owned)| match owned {
+            Some(owned) => *owned == desired,
             // The API server does not list a field manager that owns nothing.
-            None => is_empty(&wanted),
+            None => is_empty(&desired),
         });
-        if as_wanted {
-            lock(&self.applied).states.insert(name, wanted_hash);
+        if as_desired {
+            lock(&self.applied).states.insert(name, desired_hash);
             return Ok(false);
         }
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
@@ -196,7 +196,7 @@ impl Writer {
                 self.take_fields(&resource, &live, object, manager).await?;
             }
         }
-        let annotated = self.with_stored_form(&resource, object, manager, &wanted).await;
+        let annotated = self.with_stored_form(&resource, object, manager, &desired).await;
         let object = annotated.as_ref().unwrap_or(object);
         let sent = match part {
             Part::Main => emptied::apply(&api, &key.name, &how, object).await,
@@ -224,11 +224,11 @@ impl Writer {
         if is_first && caches.iter().any(|cache| cache.selects(written.metadata.labels.as_ref())) {
             self.take_fields(&resource, &written, object, manager).await?;
         }
-        let before = lock(&self.applied).states.insert(name, wanted_hash);
+        let before = lock(&self.applied).states.insert(name, desired_hash);
         let changed = known
             .as_ref()
             .is_none_or(|(version, _)| Some(version) != written.metadata.resource_version.as_ref());
-        if changed && restorable && before == Some(wanted_hash) {
+        if changed && restorable && before == Some(desired_hash) {
             lock(&self.restored).push(format!("{} {}", resource.kind, key.name));
         }
         Ok(changed)
@@ -239,10 +239,10 @@ impl Writer {
         &self,
         resource: &ApiResource,
         live: &DynamicObject,
-        wanted: &DynamicObject,
+        desired: &DynamicObject,
         manager: FieldManager,
     ) -> anyhow::Result<()> {
-        if let Some(fields) = taken_back(live, wanted, manager) {
+        if let Some(fields) = taken_back(live, desired, manager) {
             let patch =
                 json!({"metadata": {"resourceVersion": live.resource_version(), "managedFields": fields}});
             self.merge(resource, &Key::of(live), None, &patch).await?;
@@ -257,14 +257,14 @@ impl Writer {
         resource: &ApiResource,
         object: &DynamicObject,
         manager: FieldManager,
-        wanted: &Digest,
+        desired: &Digest,
     ) -> Option<DynamicObject> {
         object.annotations().get(STORED_FORM)?;
         let key = Key::of(object);
         let api: Api<Stored> = api(self.context.client(), resource, &key.namespace);
         let how = PatchParams::apply(manager.name()).force().dry_run();
         let stored = api.patch(&key.name, &how, &Patch::Apply(object)).await.ok()?;
-        let forms = forms(wanted, stored.owned().digest(manager, Part::Main)?);
+        let forms = forms(desired, stored.owned().digest(manager, Part::Main)?);
         let mut annotated = object.clone();
         annotated.annotations_mut().insert(STORED_FORM.to_owned(), forms);
         Some(annotated)
@@ -360,10 +360,11 @@ impl Writer {
         &self,
         resource: &ApiResource,
         object: &impl ResourceExt,
-        wanted: Vec<String>,
+        desired: Vec<String>,
     ) -> anyhow::Result<bool> {
         let key = Key::of(object);
-        let patch = json!({"metadata": {"resourceVersion": object.resource_version(), "finalizers": wanted}});
+        let patch =
+            json!({"metadata": {"resourceVersion": object.resource_version(), "finalizers": desired}});
         self.merge(resource, &key, None, &patch).await
     }
 

@@ -137,7 +137,7 @@ pub struct Wait {
 
 impl Gate<'_> {
     /// Whether the spec asks for a Snapshot before this occasion, and no annotation skips it.
-    pub fn is_wanted(&self, occasion: Occasion) -> bool {
+    pub fn is_desired(&self, occasion: Occasion) -> bool {
         let kind = if occasion == Occasion::Deletion { Before::Deletion } else { Before::MinorUpgrade };
         self.backup.is_some_and(|backup| backup.may_wait_for(kind))
             && (!self.is_default() || (self.is_covered && !self.facts.is_disposable))
@@ -236,7 +236,7 @@ impl Gate<'_> {
     fn wait(&self, occasion: Occasion, still_counts: impl Fn(&Snapshot) -> bool) -> Option<Wait> {
         let (trigger, now) = (format!("{BEFORE}{}", occasion.id()), self.now);
         let mut own = self.attempts(&trigger);
-        if !self.is_wanted(occasion) || own.iter().any(|it| it.spec.stored.is_some() && still_counts(it)) {
+        if !self.is_desired(occasion) || own.iter().any(|it| it.spec.stored.is_some() && still_counts(it)) {
             return None;
         }
         // The failures of an attempt that was taken back say nothing about the present one.

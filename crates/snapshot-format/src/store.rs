@@ -139,10 +139,10 @@ impl Store {
         self
     }
 
-    /// How long a URL is valid that should be so for `wanted`. It ends with the session of a role (S-16).
-    pub fn lifetime(&self, signed_at: Timestamp, wanted: Duration) -> Duration {
-        let Access::Role(_, Some(session)) = &self.access else { return wanted };
-        wanted.min(session.ends().duration_since(signed_at).try_into().unwrap_or_default())
+    /// How long a URL is valid that should be so for `desired`. It ends with the session of a role (S-16).
+    pub fn lifetime(&self, signed_at: Timestamp, desired: Duration) -> Duration {
+        let Access::Role(_, Some(session)) = &self.access else { return desired };
+        desired.min(session.ends().duration_since(signed_at).try_into().unwrap_or_default())
     }
 
     /// The same store, once it has refused a conditional write.

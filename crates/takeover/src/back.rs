@@ -106,18 +106,18 @@ fn control_plane(observed: &Inventory, object: &Value, adopted: &[Value], entry:
         &spec["machineTemplate"]["spec"]["infrastructureRef"],
         &spec["machineTemplate"]["infrastructureRef"],
     );
-    let wanted = if new.is_object() { new } else { old };
-    adopted_controllers(observed, object, adopted, text(&wanted["name"]), entry);
-    if old["apiVersion"].is_string() && ["kind", "name"].iter().all(|it| old[it] == wanted[it]) {
+    let desired = if new.is_object() { new } else { old };
+    adopted_controllers(observed, object, adopted, text(&desired["name"]), entry);
+    if old["apiVersion"].is_string() && ["kind", "name"].iter().all(|it| old[it] == desired[it]) {
         return;
     }
-    let group = text(&wanted["apiGroup"]);
-    let Some(version) = observed.template_versions.get(text(&wanted["kind"])) else {
-        let message = format!("Go needs an apiVersion for {}, which {group} does not serve", wanted["kind"]);
+    let group = text(&desired["apiGroup"]);
+    let Some(version) = observed.template_versions.get(text(&desired["kind"])) else {
+        let message = format!("Go needs an apiVersion for {}, which {group} does not serve", desired["kind"]);
         return entry.add(Code::UnsupportedByGo, message, "set spec.machineTemplate.infrastructureRef");
     };
     let reference = json!({
-        "apiVersion": format!("{group}/{version}"), "kind": wanted["kind"], "name": wanted["name"],
+        "apiVersion": format!("{group}/{version}"), "kind": desired["kind"], "name": desired["name"],
         "namespace": namespace(object),
     });
     entry.edit(
@@ -135,7 +135,7 @@ fn adopted_controllers(
     template: &str,
     entry: &mut Entry,
 ) {
-    let wanted = [
+    let desired = [
         ("cluster.x-k8s.io/cloned-from-name", template),
         ("cluster.x-k8s.io/cloned-from-groupkind", "RemoteMachineTemplate.infrastructure.cluster.x-k8s.io"),
     ];
@@ -147,8 +147,8 @@ fn adopted_controllers(
             continue;
         }
         let remote = observed.get(&Key::beside(machine, "RemoteMachine", text(&host["name"])));
-        if wanted.iter().any(|&(key, value)| annotation(&remote, key) != Some(value)) {
-            let pairs = wanted.map(|(key, value)| format!("{key}={value}")).join(" ");
+        if desired.iter().any(|&(key, value)| annotation(&remote, key) != Some(value)) {
+            let pairs = desired.map(|(key, value)| format!("{key}={value}")).join(" ");
             entry.add(
                 Code::UnsupportedByGo,
                 format!("Go would replace the adopted Machine {}", name(machine)),

@@ -83,8 +83,8 @@ pub fn under_way(control_plane: &K0sControlPlane, machines: &[&Machine]) -> Opti
             "is being deleted".to_owned()
         } else if machine.data_secret_name().is_none() || machine.spec.provider_id.is_none() {
             "is not provisioned yet".to_owned()
-        } else if let Some((is, wanted)) = versions.filter(|(is, wanted)| is != wanted) {
-            format!("has version {is} instead of {wanted}")
+        } else if let Some((is, desired)) = versions.filter(|(is, desired)| is != desired) {
+            format!("has version {is} instead of {desired}")
         } else if has_begun && !changed.is_empty() {
             format!("is still to be replaced for a change of {}", changed.join(", "))
         } else {

@@ -67,25 +67,25 @@ impl Kept {
     }
 
     /// The first field that asks for another tunnel, and the value that it had.
-    pub fn change(&self, wanted: &Tunneling) -> Option<(&'static str, String)> {
+    pub fn change(&self, desired: &Tunneling) -> Option<(&'static str, String)> {
         let other_port =
-            |wanted: Option<u16>, is: u16| wanted.is_some_and(|it| it != is).then(|| is.to_string());
+            |desired: Option<u16>, is: u16| desired.is_some_and(|it| it != is).then(|| is.to_string());
         let address = &self.server_address;
         [
-            ("serverAddress", wanted.address().is_some_and(|it| it != address).then(|| address.clone())),
-            ("serverNodePort", other_port(wanted.server_port(), self.server_node_port)),
-            ("tunnelingNodePort", other_port(wanted.api_port(), self.tunneling_node_port)),
+            ("serverAddress", desired.address().is_some_and(|it| it != address).then(|| address.clone())),
+            ("serverNodePort", other_port(desired.server_port(), self.server_node_port)),
+            ("tunnelingNodePort", other_port(desired.api_port(), self.tunneling_node_port)),
             (
                 "mode",
-                (wanted.mode.unwrap_or_default() != self.mode)
+                (desired.mode.unwrap_or_default() != self.mode)
                     .then(|| serde_json::json!(self.mode).to_string()),
             ),
             (
                 "serviceType",
-                (wanted.effective_service_type() != ServiceType::NodePort).then(|| "NodePort".to_owned()),
+                (desired.effective_service_type() != ServiceType::NodePort).then(|| "NodePort".to_owned()),
             ),
-            ("serverImage", wanted.own_server_image().map(|_| "null".to_owned())),
-            ("clientImage", wanted.own_client_image().map(|_| "null".to_owned())),
+            ("serverImage", desired.own_server_image().map(|_| "null".to_owned())),
+            ("clientImage", desired.own_client_image().map(|_| "null".to_owned())),
         ]
         .into_iter()
         .find_map(|(field, former)| Some((field, former?)))

@@ -59,14 +59,14 @@ fn assert_all_follow(texts: &BTreeMap<String, String>, repository: &str) {
         assert!(found.is_empty(), "{file} has {found:?}, but {remedy}");
     }
     let image = format!("ghcr.io/{}:v", repository.to_lowercase());
-    for (file, wanted) in [
+    for (file, desired) in [
         ("Cargo.toml", &format!("repository = \"https://github.com/{repository}\"")),
         ("go.mod", &format!("module github.com/{repository}/v")),
         ("SECURITY.md", &format!("github.com/{repository}/.github/workflows/release.yml@")),
         ("crates/manager/src/bundle/mod.rs", &image),
         ("install/all/install.yaml", &image),
     ] {
-        assert!(texts[file].contains(wanted), "{file} lacks {wanted}: {remedy}");
+        assert!(texts[file].contains(desired), "{file} lacks {desired}: {remedy}");
     }
 }
 

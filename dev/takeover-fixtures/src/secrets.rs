@@ -78,7 +78,7 @@ impl GoCluster {
             Some(ingress) => (text(&ingress["apiHost"]), &ingress["port"]),
             None => (spec["externalAddress"].as_str().unwrap_or(&service), &spec["service"]["apiPort"]),
         };
-        let wanted = ClientKubeconfig {
+        let desired = ClientKubeconfig {
             cluster: format!("{name}-k0s"),
             user: format!("{name}-admin"),
             server: format!("https://{host}:{port}"),
@@ -86,7 +86,7 @@ impl GoCluster {
             server_name: None,
             certificate: pki::cluster_admin("admin", &["system:masters".to_owned()], 365),
         };
-        let value = wanted.issue(&Ca::from_pair(&authorities()?[0])?, self.issued)?;
+        let value = desired.issue(&Ca::from_pair(&authorities()?[0])?, self.issued)?;
         let rest = json!({
             "metadata": {"ownerReferences": owners}, "type": TYPE, "data": {"value": encoded(value.expose())},
         });

@@ -85,12 +85,12 @@ impl Page {
 }
 
 /// Fails if a generated file of the repository has another content. With `UPDATE_MANUAL=1` it is written instead.
-pub fn ensure_current(path: &str, wanted: &str) -> Result<()> {
+pub fn ensure_current(path: &str, desired: &str) -> Result<()> {
     if std::env::var_os("UPDATE_MANUAL").is_some() {
-        std::fs::write(file(path), wanted)?;
+        std::fs::write(file(path), desired)?;
     }
     let found = std::fs::read_to_string(file(path)).unwrap_or_default();
-    ensure!(found == wanted, "{path} is out of date; run this test with UPDATE_MANUAL=1");
+    ensure!(found == desired, "{path} is out of date; run this test with UPDATE_MANUAL=1");
     Ok(())
 }
 

@@ -293,8 +293,8 @@ fn a_kernel_setting_is_restored_when_its_last_holder_releases_it() {
         text.trim().parse::<u64>().unwrap()
     };
     let before = read();
-    let wanted = (before + 1000).to_string();
-    let setting = [("fs.inotify.max_queued_events", wanted.as_str())];
+    let desired = (before + 1000).to_string();
+    let setting = [("fs.inotify.max_queued_events", desired.as_str())];
     sysctls::hold("test-one", &setting).unwrap();
     sysctls::remember("test-two", &[setting[0].0]).unwrap();
     assert_eq!(read(), before + 1000);

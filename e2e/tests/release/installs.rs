@@ -153,8 +153,8 @@ fn with_helm(user: &User) -> Result<()> {
 fn has_the_providers(user: &User, types: &[&str]) -> Result<()> {
     let installed = user
         .runs("kubectl get providers -n k0smotron --no-headers -o custom-columns=:metadata.name,:version")?;
-    let wanted = types.iter().flat_map(|type_| [format!("{type_}-k0smotron"), release::TAG.to_owned()]);
-    ensure!(installed.split_whitespace().eq(wanted), "{installed}");
+    let desired = types.iter().flat_map(|type_| [format!("{type_}-k0smotron"), release::TAG.to_owned()]);
+    ensure!(installed.split_whitespace().eq(desired), "{installed}");
     user.runs(
         "for namespace in capi-system k0smotron; do kubectl rollout status deployment -n $namespace; done",
     )

@@ -34,12 +34,12 @@ pub async fn the_errors_of_a_host_are_reported_and_it_recovers(
     run.log(&format!("a wrong SSH key was reported: {message}"));
 
     // nothing was sent to the host, so it need not be cleaned.
-    let unwanted = format!("{NAME}-unwanted");
-    run.apply(&worker(run, fleet, demo, &unwanted, &wrong)?).await?;
-    run.until_condition(REMOTE_MACHINE, &unwanted, BOOTSTRAP, "AuthFailed", &[]).await?;
-    run.start_deletion(MACHINE, &unwanted).await?;
-    run.until_deleted(REMOTE_MACHINE, &unwanted).await?;
-    run.until_deleted(MACHINE, &unwanted).await?;
+    let unneeded = format!("{NAME}-unwanted");
+    run.apply(&worker(run, fleet, demo, &unneeded, &wrong)?).await?;
+    run.until_condition(REMOTE_MACHINE, &unneeded, BOOTSTRAP, "AuthFailed", &[]).await?;
+    run.start_deletion(MACHINE, &unneeded).await?;
+    run.until_deleted(REMOTE_MACHINE, &unneeded).await?;
+    run.until_deleted(MACHINE, &unneeded).await?;
     run.log("a machine whose key is wrong can be deleted");
 
     machine.rotate_host_keys().await?;

@@ -33,8 +33,8 @@ pub fn no_scenario_is_forgotten() -> Result<()> {
         ensure!(has_a_stage(name), "add the scenario {name} to e2e/long-stages");
     }
     let steps: Vec<_> = column(2).filter_map(|it| it.strip_prefix("K0SMOTRON_ONLY=")).collect();
-    let wanted = workers_in_pods::STEPS;
-    ensure!(steps.join(",").contains(wanted), "e2e/long-stages must have these steps of workers: {wanted}");
+    let desired = workers_in_pods::STEPS;
+    ensure!(steps.join(",").contains(desired), "e2e/long-stages must have these steps of workers: {desired}");
     Ok(())
 }
 

@@ -11,7 +11,7 @@ use crate::hosted::{HostedControlPlaneSpec, Mount};
 
 pub(super) fn warnings(spec: &HostedControlPlaneSpec) -> Vec<String> {
     let (backend, on_empty_dir) = (spec.backend(), spec.persistence_type() == PersistenceType::EmptyDir);
-    let version = spec.wanted_version().and_then(|it| it.parse::<Version>().ok());
+    let version = spec.desired_version().and_then(|it| it.parse::<Version>().ok());
     let lacks = |component: &str| is_disabled(&spec.control_plane_flags, component);
     let loses_manifests = on_empty_dir && backend != Backend::Sqlite;
     let all = [

@@ -52,7 +52,7 @@ fn hosted(
     annotations: &BTreeMap<String, String>,
     stage: ConfigStage,
 ) -> Vec<String> {
-    let mut all = Vec::from_iter(without_suffix(spec.wanted_version(), '-'));
+    let mut all = Vec::from_iter(without_suffix(spec.desired_version(), '-'));
     all.extend(spec.former_service_advice(annotations));
     all.extend(spec.config_advice(stage));
     all.extend(flag_advice(spec));
@@ -94,7 +94,7 @@ fn flag_advice(spec: &HostedControlPlaneSpec) -> impl Iterator<Item = String> {
 }
 
 fn nats_advice(spec: &HostedControlPlaneSpec) -> Option<String> {
-    let version: Version = spec.wanted_version()?.parse().ok()?;
+    let version: Version = spec.desired_version()?.parse().ok()?;
     (spec.storage_type() == StorageType::Nats && !k0s::Feature::ReliableNats.in_version(&version)).then(|| {
         format!("spec.version: the NATS driver in k0s {version} has known faults; use k0s 1.36 or later, or etcd")
     })
@@ -148,7 +148,7 @@ impl Admitted for K0sControlPlane {
         let others =
             [spec.warning(), from_registry, ignored].into_iter().flatten().map(|advice| advice.to_string());
         let others = others.chain(spec.k0s_config_spec.host().advice("spec.k0sConfigSpec", Role::Controller));
-        without_suffix(spec.wanted_version(), '+')
+        without_suffix(spec.desired_version(), '+')
             .into_iter()
             .chain(spec.config_warnings().iter().map(ToString::to_string))
             .chain(others)
@@ -195,7 +195,7 @@ impl Admitted for K0sControlPlane {
             }
             other => other.to_string(),
         };
-        Some(ValidationError::new("spec.version", self.spec.wanted_version()?, remedy))
+        Some(ValidationError::new("spec.version", self.spec.desired_version()?, remedy))
     }
 }
 

@@ -20,13 +20,13 @@ impl K0sControlPlaneSpec {
     }
 
     /// The version as the user wrote it.
-    pub fn wanted_version(&self) -> Option<&str> {
+    pub fn desired_version(&self) -> Option<&str> {
         self.version.as_deref().filter(|version| !version.is_empty())
     }
 
     /// The version with its suffix; `None` if it is missing or malformed.
     pub fn k0s_version(&self) -> Option<Version> {
-        Some(self.wanted_version()?.parse::<Version>().ok()?.completed())
+        Some(self.desired_version()?.parse::<Version>().ok()?.completed())
     }
 
     /// Where the controllers keep their data. If the configuration cannot be read, it is the storage with the strictest

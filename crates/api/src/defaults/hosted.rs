@@ -53,8 +53,8 @@ pub const ETCD_SCALE_DOWN_DELAY_SECONDS: i32 = 300;
 pub const PROGRESS_DEADLINE_SECONDS: i32 = 600;
 
 /// The port, unless it is unset or 0. Validation has already reported numbers that are no ports.
-pub(super) fn port(wanted: Option<i64>, default: u16) -> u16 {
-    wanted.and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0).unwrap_or(default)
+pub(super) fn port(desired: Option<i64>, default: u16) -> u16 {
+    desired.and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0).unwrap_or(default)
 }
 
 /// Where the data of the control plane pods is stored.
@@ -120,7 +120,7 @@ impl HostedControlPlaneSpec {
     }
 
     /// The version that the user chose.
-    pub fn wanted_version(&self) -> Option<&str> {
+    pub fn desired_version(&self) -> Option<&str> {
         non_empty(self.version.as_ref())
     }
 
@@ -130,7 +130,7 @@ impl HostedControlPlaneSpec {
     }
 
     /// The ServiceAccount of the pods.
-    pub fn wanted_service_account(&self) -> Option<&str> {
+    pub fn desired_service_account(&self) -> Option<&str> {
         non_empty(self.service_account.as_ref())
     }
 

@@ -9,12 +9,12 @@ pub const WORKING_DIR: &str = "/etc/k0smotron";
 
 impl RemoteMachineSpec {
     /// The address of the host, if it is set.
-    pub fn wanted_address(&self) -> Option<&str> {
+    pub fn desired_address(&self) -> Option<&str> {
         self.address.as_deref().filter(|address| !address.is_empty())
     }
 
     /// The pool, if it is set.
-    pub fn wanted_pool(&self) -> Option<&str> {
+    pub fn desired_pool(&self) -> Option<&str> {
         self.pool.as_deref().filter(|pool| !pool.is_empty())
     }
 
@@ -103,10 +103,10 @@ pub struct Deadlines {
 impl Timeouts {
     /// The time limits, with defaults where none is set.
     pub(crate) fn effective(&self) -> Deadlines {
-        let seconds = |wanted: Option<i32>, default: u64| {
-            let wanted =
-                wanted.and_then(|seconds| u64::try_from(seconds).ok()).filter(|seconds| *seconds > 0);
-            Duration::from_secs(wanted.unwrap_or(default))
+        let seconds = |desired: Option<i32>, default: u64| {
+            let desired =
+                desired.and_then(|seconds| u64::try_from(seconds).ok()).filter(|seconds| *seconds > 0);
+            Duration::from_secs(desired.unwrap_or(default))
         };
         Deadlines {
             connect: seconds(self.connect_seconds, 15),

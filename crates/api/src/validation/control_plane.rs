@@ -20,7 +20,7 @@ impl Validate for K0sControlPlaneSpec {
             new_cluster(self),
         ];
         let config =
-            self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version().or(Some(K0S_VERSION)));
+            self.k0s_config_spec.errors("spec.k0sConfigSpec", self.desired_version().or(Some(K0S_VERSION)));
         own.into_iter()
             .flatten()
             .chain(limits(self))
@@ -68,7 +68,7 @@ fn replicas(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
 }
 
 fn version(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
-    let version = spec.wanted_version()?;
+    let version = spec.desired_version()?;
     let remedy = match spec.k0s_version().and(text::numbers(version)) {
         None => "must look like v1.34.1+k0s.0",
         Some([1, 31, 1]) => "version v1.31.1+k0s.0 is not compatible with K0sControlPlane, use v1.31.2+",

@@ -35,8 +35,8 @@ impl Validate for K0sWorkerConfigSpec {
 
 impl Validate for K0sControllerConfigSpec {
     fn errors(&self) -> Vec<ValidationError> {
-        let wanted = self.version.as_deref();
-        version(wanted).into_iter().chain(self.config.errors("spec", wanted)).collect()
+        let desired = self.version.as_deref();
+        version(desired).into_iter().chain(self.config.errors("spec", desired)).collect()
     }
 
     fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {

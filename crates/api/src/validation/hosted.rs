@@ -71,10 +71,10 @@ impl Validate for HostedControlPlaneSpec {
                 ).tolerated());
             }
         }
-        let versions = |spec: &Self| spec.wanted_version().and_then(text::numbers);
+        let versions = |spec: &Self| spec.desired_version().and_then(text::numbers);
         if let (Some([old_major, old_minor, _]), Some([major, minor, _])) = (versions(former), versions(self))
         {
-            let version = self.wanted_version().unwrap_or_default();
+            let version = self.desired_version().unwrap_or_default();
             if major != old_major {
                 errors.push(ValidationError::new(
                     "spec.version",
@@ -134,7 +134,7 @@ fn size(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
     {
         errors.push(ValidationError::new("spec.storage.etcd.replicas", members, "must be 1, 3, 5 or 7"));
     }
-    if let Some(version) = spec.wanted_version()
+    if let Some(version) = spec.desired_version()
         && !text::is_version(version)
     {
         errors.push(ValidationError::new(
@@ -180,7 +180,7 @@ fn images(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
     let Some(text) = spec.own_image() else { return };
     let image = Image::of(text);
     let tag_of = |version: &str| k0s::image_tag(version.trim_start_matches('v'));
-    match (image.tag, spec.wanted_version()) {
+    match (image.tag, spec.desired_version()) {
         (Some(tag), Some(version)) if tag_of(tag) != tag_of(version) => {
             error("spec.image", text, &format!("the tag is not that of version {version}; remove the tag"));
         }
@@ -367,17 +367,17 @@ fn flags(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
 
 fn config(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
     let Some(config) = &spec.k0s_config else { return };
-    for (field, wanted) in [("apiVersion", "k0s.k0sproject.io/v1beta1"), ("kind", "ClusterConfig")] {
+    for (field, desired) in [("apiVersion", "k0s.k0sproject.io/v1beta1"), ("kind", "ClusterConfig")] {
         match config.get(field) {
             None | Some(Value::Null) => {}
-            Some(Value::String(found)) if found.is_empty() || found == wanted => {}
+            Some(Value::String(found)) if found.is_empty() || found == desired => {}
             Some(found) => {
                 let found = found.as_str().map_or_else(|| found.to_string(), ToOwned::to_owned);
                 errors.push(
                     ValidationError::new(
                         format!("spec.k0sConfig.{field}"),
                         found,
-                        format!("must be {wanted} or absent"),
+                        format!("must be {desired} or absent"),
                     )
                     .tolerated(),
                 );

@@ -120,7 +120,7 @@ impl HostedControlPlaneSpec {
     /// The same for admission, which cannot know the version that runs if the spec names none.
     pub(crate) fn config_advice(&self, stage: ConfigStage) -> Vec<String> {
         let version =
-            self.wanted_version().or_else(|| Image::of(self.own_image()?).tag).unwrap_or(K0S_VERSION);
+            self.desired_version().or_else(|| Image::of(self.own_image()?).tag).unwrap_or(K0S_VERSION);
         let given = self.k0s_config.as_ref().map(|config| Value::Object(config.0.clone()));
         match (ClusterConfig::from_user(given.as_ref()), version.parse()) {
             (Ok(config), Ok(version)) if given.is_some() => {
@@ -262,7 +262,7 @@ impl K0sControlPlaneSpec {
     /// Settings of k0s that have no effect, or could not be checked.
     pub fn config_warnings(&self) -> Vec<ValidationError> {
         const NAME: &str = "storage.etcd.extraArgs.name";
-        let (spec, version) = (&self.k0s_config_spec, self.wanted_version().or(Some(K0S_VERSION)));
+        let (spec, version) = (&self.k0s_config_spec, self.desired_version().or(Some(K0S_VERSION)));
         let mut all = spec.check_config("spec.k0sConfigSpec", version, ConfigStage::ControlPlane).warnings;
         all.extend(self.balancer_conflicts());
         if self.storage() == Storage::OwnEtcd && spec.cluster_config().is_ok_and(|it| it.get(NAME).is_some())

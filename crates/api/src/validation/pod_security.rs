@@ -24,7 +24,7 @@ pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     if !spec.is_restricted() {
         return Vec::new();
     }
-    let version = spec.wanted_version().and_then(|text| text.parse().ok());
+    let version = spec.desired_version().and_then(|text| text.parse().ok());
     let mut errors = version.map_or_default(|version| spec.restricted_version_errors(&version));
     let mut refuse = |path: String, value: &str, remedy: &str| {
         let message = format!("is not possible with spec.podSecurity: Restricted; {remedy}");

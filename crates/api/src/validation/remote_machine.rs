@@ -77,7 +77,7 @@ fn jump_host(spec: &RemoteMachineSpec) -> Vec<ValidationError> {
         error.path = error.path.replacen("spec.", "spec.jumpHost.", 1);
     }
     // The notation of `ssh -J`. An IPv6 address has at least two colons.
-    let address = jump.wanted_address().unwrap_or_default();
+    let address = jump.desired_address().unwrap_or_default();
     if address.contains(['@', ',', '/']) || address.contains("]:") || address.matches(':').count() == 1 {
         let remedy = "must be one IP address or DNS name; use the fields user and port for the rest";
         errors.push(ValidationError::new("spec.jumpHost.address", address, remedy));

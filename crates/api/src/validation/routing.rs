@@ -38,7 +38,7 @@ pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
             format!("cannot be combined with {}; set it to false", routing.path),
         ));
     }
-    let version = spec.wanted_version().and_then(|version| version.parse().ok());
+    let version = spec.desired_version().and_then(|version| version.parse().ok());
     errors.extend(version.and_then(|version| routing.version_error(&version)));
     errors
 }

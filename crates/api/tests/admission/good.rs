@@ -70,10 +70,10 @@ pub fn objects() -> Vec<(&'static str, Value)> {
     all
 }
 
-/// Checks that everything in `wanted` is in `stored`, and that our types decode `stored` without losing anything.
-pub fn keeps(wanted: &Value, stored: &Value, wrong: &mut Vec<String>) {
-    if let Some(path) = lost(&wanted["spec"], &stored["spec"], "spec") {
-        wrong.push(format!("{wanted}\n  {path} is lost: {stored}"));
+/// Checks that everything in `desired` is in `stored`, and that our types decode `stored` without losing anything.
+pub fn keeps(desired: &Value, stored: &Value, wrong: &mut Vec<String>) {
+    if let Some(path) = lost(&desired["spec"], &stored["spec"], "spec") {
+        wrong.push(format!("{desired}\n  {path} is lost: {stored}"));
     }
     match decode_and_encode(stored) {
         Err(error) => wrong.push(format!("{stored}\n  cannot be decoded: {error}")),

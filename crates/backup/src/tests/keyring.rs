@@ -12,9 +12,9 @@ fn born(key: u8) -> Keyring {
 }
 
 /// Of a cluster that may ask for encryption, and may have a condition with this reason.
-fn observed(is_wanted: bool, reason: Option<&str>) -> Observed {
+fn observed(is_desired: bool, reason: Option<&str>) -> Observed {
     let mut cluster = json!(cluster());
-    cluster["spec"]["secretsEncryption"] = json!(is_wanted.then(|| json!({"keyGeneration": 1})));
+    cluster["spec"]["secretsEncryption"] = json!(is_desired.then(|| json!({"keyGeneration": 1})));
     if let Some(reason) = reason {
         cluster["status"]["conditions"][1] =
             condition(if reason == "InvalidSpec" { "Reconciled" } else { "SecretsEncrypted" });

@@ -79,11 +79,11 @@ fn between(body: &str, boundary: &str) -> Vec<String> {
 }
 
 /// The value of a header, with its continuation lines.
-fn header(headers: &str, wanted: &str) -> Option<String> {
+fn header(headers: &str, desired: &str) -> Option<String> {
     let mut lines = headers.lines().peekable();
     while let Some(line) = lines.next() {
         let Some((name, value)) = line.split_once(':') else { continue };
-        if !name.eq_ignore_ascii_case(wanted) {
+        if !name.eq_ignore_ascii_case(desired) {
             continue;
         }
         let mut value = value.trim().to_owned();
@@ -97,10 +97,10 @@ fn header(headers: &str, wanted: &str) -> Option<String> {
 }
 
 /// A parameter in the value of a header.
-pub(crate) fn parameter(header: &str, wanted: &str) -> Option<String> {
+pub(crate) fn parameter(header: &str, desired: &str) -> Option<String> {
     header.split(';').skip(1).find_map(|parameter| {
         let (name, value) = parameter.trim().split_once('=')?;
         let value = value.trim().trim_matches('"');
-        (name.trim().eq_ignore_ascii_case(wanted) && !value.is_empty()).then(|| value.to_owned())
+        (name.trim().eq_ignore_ascii_case(desired) && !value.is_empty()).then(|| value.to_owned())
     })
 }

@@ -172,7 +172,7 @@ fn state(object: &Value) -> String {
     };
     let replicas = spec["replicas"]
         .as_i64()
-        .map(|wanted| format!("{} of {wanted} Ready", status["readyReplicas"].as_i64().unwrap_or(0)));
+        .map(|desired| format!("{} of {desired} Ready", status["readyReplicas"].as_i64().unwrap_or(0)));
     let version = [&status["version"], &spec["version"]]
         .into_iter()
         .filter_map(Value::as_str)

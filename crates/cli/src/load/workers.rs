@@ -55,15 +55,15 @@ pub fn running(hosted: &Value, sets: &[Value], pods: &[Value], describe: &str) -
     let is_ours = |it: &Value| label(it, CLUSTER_UID).is_none_or(|it| it == uid(hosted));
     for set in sets.iter().filter(|it| is_ours(&it["spec"]["template"])) {
         for number in 0..set["spec"]["replicas"].as_u64().unwrap_or_default() {
-            let wanted = format!("{}-{number}", name(set));
-            let found = pods.iter().filter(|it| name(it) == wanted && is_ours(it) && !is_deleting(it));
+            let desired = format!("{}-{number}", name(set));
+            let found = pods.iter().filter(|it| name(it) == desired && is_ours(it) && !is_deleting(it));
             ensure!(
                 found
                     .flat_map(containers)
                     .any(|it| it["name"] == exec::CONTAINER && it["state"]["running"].is_object()),
-                "worker {wanted} is not running; `{describe}` shows why"
+                "worker {desired} is not running; `{describe}` shows why"
             );
-            names.push(wanted);
+            names.push(desired);
         }
     }
     ensure!(!names.is_empty(), none(name(hosted)));

@@ -30,12 +30,12 @@ pub async fn claim(
     archives: &mut Vec<load::Archive>,
 ) -> Option<(Reached, Age)> {
     let claimed = async {
-        let (all, wanted) = (spare::list(management, STATE).await?, Fingerprint::of_job(recipe, manifest));
+        let (all, desired) = (spare::list(management, STATE).await?, Fingerprint::of_job(recipe, manifest));
         let (holder, mut lacks_archives) = (spare::new_holder(), false);
         let mut known: Option<(Fingerprint, Option<Vec<usize>>)> = None;
         for spare in all.iter().filter(|it| it.is_free() && it.time_left() > LEAST_TIME_LEFT) {
             let made = spare.fingerprint();
-            if !made.differences(&wanted).is_empty() {
+            if !made.differences(&desired).is_empty() {
                 continue;
             }
             known.take_if(|(other, _)| *other != made);
@@ -57,7 +57,7 @@ pub async fn claim(
             bail!("the pool's spares have images that no --load of this job has");
         }
         let others: Vec<_> =
-            all.iter().map(|it| (it.fingerprint().differences(&wanted), it.is_taken())).collect();
+            all.iter().map(|it| (it.fingerprint().differences(&desired), it.is_taken())).collect();
         bail!(why_not(&others, &management.namespace))
     };
     let missed =

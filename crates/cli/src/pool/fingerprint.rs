@@ -72,10 +72,10 @@ impl Fingerprint {
 
     /// The positions of its archives among those of a job; `None` if the job lacks one.
     pub fn loaded(&self, of_job: &[impl AsRef<Path>]) -> Option<Vec<usize>> {
-        let position = |wanted: &Archive| {
+        let position = |desired: &Archive| {
             of_job.iter().map(AsRef::as_ref).position(|path| {
-                path.metadata().is_ok_and(|it| it.len() == wanted.bytes)
-                    && Archive::read(path).is_ok_and(|it| it == *wanted)
+                path.metadata().is_ok_and(|it| it.len() == desired.bytes)
+                    && Archive::read(path).is_ok_and(|it| it == *desired)
             })
         };
         self.load.iter().map(position).collect()

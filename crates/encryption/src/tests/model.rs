@@ -31,7 +31,7 @@ enum Event {
 
 struct World {
     ring: Keyring,
-    wanted: i32,
+    desired: i32,
     servers: Vec<Server>,
     data: Data,
     copies: Vec<Data>,
@@ -54,7 +54,7 @@ impl World {
         };
         let servers = (0..SERVERS).map(server).collect();
         let (copies, progress) = (Vec::new(), Progress::default());
-        Self { ring, wanted: 1, servers, data, copies, progress, has_missed: false, numbers: 0 }
+        Self { ring, desired: 1, servers, data, copies, progress, has_missed: false, numbers: 0 }
     }
 
     fn writer(&self, server: usize) -> String {
@@ -64,7 +64,7 @@ impl World {
     fn step(&mut self, omitted: u8, data_may_be_old: bool) -> Next {
         let step = next(&Facts {
             cluster: "c",
-            wanted: Some(self.wanted),
+            desired: Some(self.desired),
             found: Found::Keys(self.ring.fact()),
             had_keys: true,
             start: Some(Start::Running),
@@ -94,7 +94,7 @@ impl World {
 
     fn happens(&mut self, event: Event) {
         match event {
-            Event::Raise => self.wanted += 1,
+            Event::Raise => self.desired += 1,
             Event::Step(omitted) => drop(self.step(omitted, false)),
             Event::Restart(server) if self.servers[server].stamp == self.ring.fact().stamp() => {}
             Event::Restart(server) => self.start(server),
@@ -127,7 +127,7 @@ impl World {
             self.happens(Event::Step(omitted));
             (0..SERVERS).for_each(|server| self.happens(Event::Restart(server)));
         }
-        assert_eq!(self.step(omitted, false), Next::Done(self.wanted));
+        assert_eq!(self.step(omitted, false), Next::Done(self.desired));
         let is_true = self.data.values().all(|key| key == self.ring.fact().writer());
         assert!(is_true || self.has_missed, "a Secret keeps a former key");
     }

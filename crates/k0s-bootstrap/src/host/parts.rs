@@ -124,10 +124,10 @@ impl<'a> Parts<'a> {
 }
 
 /// The version of the config, or that of its owner. Without a suffix it is completed by `+k0s.0`.
-fn version(wanted: Option<&str>, owner: &OwnerFacts, errors: &mut Vec<ValidationError>) -> Option<Version> {
+fn version(desired: Option<&str>, owner: &OwnerFacts, errors: &mut Vec<ValidationError>) -> Option<Version> {
     let given = |text: &&str| !text.is_empty();
     let of_owner = if owner.pool { "version of the MachinePool" } else { "version of the Machine" };
-    let (field, text) = match (wanted.filter(given), owner.version.as_deref().filter(given)) {
+    let (field, text) = match (desired.filter(given), owner.version.as_deref().filter(given)) {
         (Some(text), _) => ("spec.version", text),
         (None, Some(text)) => (of_owner, text),
         (None, None) => return None,

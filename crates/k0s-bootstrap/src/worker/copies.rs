@@ -41,7 +41,7 @@ fn prefix(facts: &Facts) -> String {
 }
 
 /// The copy that the pool is to use; `None` for the original. After a move, only the pool still has the name.
-fn wanted(facts: &Facts) -> Option<&String> {
+fn desired(facts: &Facts) -> Option<&String> {
     let pool = facts.owner.as_ref().filter(|owner| owner.pool)?;
     let next = facts.data.as_ref().and_then(|data| data.next.as_ref());
     let name = next.or(facts.status.data_secret_name.as_ref()).or(pool.data_secret.as_ref())?;
@@ -69,7 +69,7 @@ pub async fn observe(
 
 /// Names the wanted copy as soon as it has the data, and never the original in the meantime.
 pub fn name_in(status: &mut ConfigStatus, observed: &Observed) {
-    let Some(name) = wanted(&observed.host) else { return };
+    let Some(name) = desired(&observed.host) else { return };
     let is_ready = observed.copies.get(name).is_some_and(|copy| copy.current);
     let name = if is_ready { Some(name) } else { observed.host.status.data_secret_name.as_ref() };
     status.initialization = name.map(|_| ConfigInitialization { data_secret_created: Some(true) });
@@ -81,8 +81,8 @@ pub fn upkeep(observed: &Observed) -> Vec<Effect<Action<Write>>> {
     let facts = &observed.host;
     let pool = facts.owner.as_ref().filter(|owner| owner.pool);
     let (Some(pool), Some(data)) = (pool, &facts.data) else { return Vec::new() };
-    let wanted = wanted(facts);
-    if wanted.is_some_and(|name| observed.copies.get(name).is_none_or(|copy| !copy.current)) {
+    let desired = desired(facts);
+    if desired.is_some_and(|name| observed.copies.get(name).is_none_or(|copy| !copy.current)) {
         return vec![Effect::Act(Action::MakeData(Write::Copy))];
     }
     let in_use = [facts.status.data_secret_name.as_ref(), pool.data_secret.as_ref()];
@@ -91,7 +91,7 @@ pub fn upkeep(observed: &Observed) -> Vec<Effect<Action<Write>>> {
         // A stored Secret may have current data, and lack this record or have an outdated one.
         (data.inputs == pool::inputs(facts) && data.version.as_ref() != Some(&version))
             .then(|| json!({VERSION_ANNOTATION: version})),
-        (data.next.is_some() && in_use == [wanted; 2]).then(|| json!({NEXT_ANNOTATION: null})),
+        (data.next.is_some() && in_use == [desired; 2]).then(|| json!({NEXT_ANNOTATION: null})),
     ];
     let records = records.into_iter().flatten().map(|annotations| Effect::Patch {
         what: secret::id(facts),
@@ -99,7 +99,7 @@ pub fn upkeep(observed: &Observed) -> Vec<Effect<Action<Write>>> {
         patch: json!({"metadata": {"annotations": annotations}}),
     });
     let unused =
-        observed.copies.iter().filter(|(name, _)| wanted != Some(name) && !in_use.contains(&Some(name)));
+        observed.copies.iter().filter(|(name, _)| desired != Some(name) && !in_use.contains(&Some(name)));
     let delete = unused.map(|(name, copy)| Effect::Delete {
         what: ObjectId::of::<Secret>(&facts.config.namespace, name),
         uid: copy.uid.clone(),
@@ -139,7 +139,7 @@ pub async fn write(
     observed: &Observed,
 ) -> anyhow::Result<bool> {
     let (facts, config) = (&observed.host, &observed.host.config);
-    let Some(name) = wanted(facts) else { return Ok(false) };
+    let Some(name) = desired(facts) else { return Ok(false) };
     let original = reconcile::read_secret(&hosts.client, &config.namespace, &config.name).await?;
     let original = original.with_context(|| format!("Secret {} does not exist any more", config.name))?;
     let mut given = config.spec.secret_metadata.clone().unwrap_or_default();

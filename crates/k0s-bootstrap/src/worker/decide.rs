@@ -52,7 +52,7 @@ pub enum Wait {
     /// The workload cluster has worker configurations, but not the one that this worker needs.
     NotServed {
         /// The one that it needs.
-        wanted: String,
+        desired: String,
         /// The ones that exist.
         served: Vec<String>,
     },
@@ -119,8 +119,8 @@ fn after_reads(observed: &Observed) -> Result<Step, HostStep> {
     let parts = Parts::of(host, owner).map_err(HostStep::Reject)?;
     Ok(match worker_configuration(&parts) {
         Some(_) if served.is_empty() => Step::Wait(Wait::WorkerConfiguration),
-        Some(wanted) if !served.contains(&wanted) => {
-            Step::Wait(Wait::NotServed { wanted, served: served.clone() })
+        Some(desired) if !served.contains(&desired) => {
+            Step::Wait(Wait::NotServed { desired, served: served.clone() })
         }
         _ if host.data.as_ref().is_some_and(|data| data.complete) => Step::ReplaceData,
         _ => Step::MakeData,

@@ -29,12 +29,12 @@ pub fn ours(parts: &Parts<'_>, args: &[String], token: SecretBytes) -> Ours {
 /// Stops the bootstrap of a host whose pre-installed k0s is older than its Machine asks for (C-99). Otherwise it would count
 /// as replaced, and the rollout would wipe the next host for nothing. A RemoteMachine reports the failure and tries again.
 pub fn require_version(parts: &Parts<'_>) -> Option<Step> {
-    let wanted = parts.version.as_ref().filter(|_| parts.spec.pre_installed_k0s && !parts.is_windows())?;
-    let [major, minor, patch] = wanted.numbers();
+    let desired = parts.version.as_ref().filter(|_| parts.spec.pre_installed_k0s && !parts.is_windows())?;
+    let [major, minor, patch] = desired.numbers();
     let script = format!(
         r#"k0smotron_installed=$({} version)
 if echo "$k0smotron_installed" | awk -F'[v.+-]' '{{ exit !(/^v[0-9]/ && $2 * 1e6 + $3 * 1e3 + $4 < {major}{minor:03}{patch:03}) }}'; then
-  echo "this host has k0s $k0smotron_installed; install k0s {wanted} and its images there, and the bootstrap continues" >&2
+  echo "this host has k0s $k0smotron_installed; install k0s {desired} and its images there, and the bootstrap continues" >&2
   exit 1
 fi"#,
         quote_posix(&k0s::names::binary(parts.install_dir))

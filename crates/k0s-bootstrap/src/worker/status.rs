@@ -20,10 +20,10 @@ pub fn waiting(wait: Wait) -> Condition {
             reasons::WAITING_FOR_WORKER_CONFIGURATION,
             "the control plane has not published any worker configuration yet".to_owned(),
         ),
-        Wait::NotServed { wanted, served } => (
+        Wait::NotServed { desired, served } => (
             reasons::WORKER_MINOR_NOT_SERVED,
             format!(
-                "the control plane has no worker configuration {wanted} (profile and minor version), only \
+                "the control plane has no worker configuration {desired} (profile and minor version), only \
                  {}; use the minor version of the control plane, and a worker profile that it defines",
                 served.join(", ")
             ),

@@ -253,14 +253,14 @@ fn rules_6_to_9_have_a_reason_and_a_message_each() {
 
 #[test]
 fn k0s_21_a_worker_waits_for_its_minor_version_and_profile_unless_its_version_is_unknown() {
-    let wanted = |spec: Value| match decide(&with(json!({"config": {"spec": spec}}))) {
-        Step::Wait(Wait::NotServed { wanted, .. }) => Some(wanted),
+    let desired = |spec: Value| match decide(&with(json!({"config": {"spec": spec}}))) {
+        Step::Wait(Wait::NotServed { desired, .. }) => Some(desired),
         Step::MakeData => None,
         other => panic!("{other:?}"),
     };
-    assert_eq!(wanted(json!({"version": "v1.35.1+k0s.0"})).as_deref(), Some("default-1.35"));
-    assert_eq!(wanted(json!({"args": ["--profile=big"]})).as_deref(), Some("big-1.34"));
-    assert_eq!(wanted(json!({"args": ["--profile", "big"]})).as_deref(), Some("big-1.34"));
+    assert_eq!(desired(json!({"version": "v1.35.1+k0s.0"})).as_deref(), Some("default-1.35"));
+    assert_eq!(desired(json!({"args": ["--profile=big"]})).as_deref(), Some("big-1.34"));
+    assert_eq!(desired(json!({"args": ["--profile", "big"]})).as_deref(), Some("big-1.34"));
     assert_eq!(
         decide(&with(json!({"owner": {"version": null}, "served": {"Yes": ["default-1.36"]}}))),
         Step::MakeData

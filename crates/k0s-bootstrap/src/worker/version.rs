@@ -11,19 +11,19 @@ use crate::host::observe::{HostFacts, OwnerFacts};
 pub fn mismatch(facts: &HostFacts<K0sWorkerConfigSpec>) -> Option<Condition> {
     let owner = facts.owner.as_ref().filter(|owner| !owner.deleting && !facts.config.deleting)?;
     let text = owner.version.as_deref()?;
-    let wanted: Version = text.parse().ok()?;
-    let (reason, message) = if let Some(own) = other_in_config(&facts.config.spec, text, &wanted) {
+    let desired: Version = text.parse().ok()?;
+    let (reason, message) = if let Some(own) = other_in_config(&facts.config.spec, text, &desired) {
         (reasons::CONFIG_DIFFERS, config_differs(owner, text, own))
     } else {
-        let (reported, runs) = other_kubelet(owner, text, &wanted)?;
+        let (reported, runs) = other_kubelet(owner, text, &desired)?;
         let effect = format!(
             "the kubelet reports {reported} instead of {text}, so Cluster API counts the worker as not up to date \
                  and refuses to upgrade a topology"
         );
-        if runs.numbers() == wanted.numbers() && Notation::of(reported) != Notation::of(text) {
+        if runs.numbers() == desired.numbers() && Notation::of(reported) != Notation::of(text) {
             (reasons::NOTATION_DIFFERS, format!("{effect}; {}", way_out(owner, reported)))
         } else {
-            let remedy = format!("install k0s {} on the host, or replace the Machine", wanted.completed());
+            let remedy = format!("install k0s {} on the host, or replace the Machine", desired.completed());
             (reasons::KUBELET_DIFFERS, format!("{effect}; {remedy}"))
         }
     };
@@ -31,14 +31,14 @@ pub fn mismatch(facts: &HostFacts<K0sWorkerConfigSpec>) -> Option<Condition> {
 }
 
 /// A Machine without a build number leaves the build to its config.
-fn other_in_config<'a>(spec: &'a K0sWorkerConfigSpec, text: &str, wanted: &Version) -> Option<&'a str> {
+fn other_in_config<'a>(spec: &'a K0sWorkerConfigSpec, text: &str, desired: &Version) -> Option<&'a str> {
     let own = spec.version.as_deref()?;
     let version = own.parse::<Version>().ok()?.completed();
     let names_build = matches!(Notation::of(text), Notation::Build | Notation::Dashed);
-    (version.numbers() != wanted.numbers() || (names_build && version != *wanted)).then_some(own)
+    (version.numbers() != desired.numbers() || (names_build && version != *desired)).then_some(own)
 }
 
-fn config_differs(owner: &OwnerFacts, wanted: &str, own: &str) -> String {
+fn config_differs(owner: &OwnerFacts, desired: &str, own: &str) -> String {
     let (kind, remedy) = if owner.pool {
         ("MachinePool", "remove spec.version")
     } else {
@@ -48,18 +48,18 @@ fn config_differs(owner: &OwnerFacts, wanted: &str, own: &str) -> String {
         )
     };
     format!(
-        "spec.version is {own}, so the host gets that k0s although {kind} {} has {wanted}; {remedy}",
+        "spec.version is {own}, so the host gets that k0s although {kind} {} has {desired}; {remedy}",
         owner.name
     )
 }
 
 /// The hosts of a pool have other numbers or another build during each of its rollouts.
-fn other_kubelet<'a>(owner: &'a OwnerFacts, text: &str, wanted: &Version) -> Option<(&'a str, Version)> {
+fn other_kubelet<'a>(owner: &'a OwnerFacts, text: &str, desired: &Version) -> Option<(&'a str, Version)> {
     let others = owner.kubelets.iter().filter(|reported| *reported != text);
     others.filter_map(|reported| Some((reported.as_str(), reported.parse::<Version>().ok()?))).find(
         |(reported, runs)| {
             !owner.pool
-                || (runs.completed() == wanted.completed() && Notation::of(reported) != Notation::of(text))
+                || (runs.completed() == desired.completed() && Notation::of(reported) != Notation::of(text))
         },
     )
 }

@@ -95,9 +95,9 @@ async fn set_pool(world: &World, spec: Value) -> Result<()> {
 
 /// Waits until the config names a Secret that has this text and the data of `w1`. Then it copies the name to the pool, as
 /// Cluster API does, and waits until no other Secret with data is left.
-async fn name_with(world: &World, wanted: &str) -> Result<String> {
+async fn name_with(world: &World, desired: &str) -> Result<String> {
     let api = Api::<Secret>::namespaced(world.client.clone(), "default");
-    let original = data_when(world, |data| text(data, "value").contains(wanted)).await?;
+    let original = data_when(world, |data| text(data, "value").contains(desired)).await?;
     let name = until(async || {
         let config = world.get("default", "K0sWorkerConfig", "w1").await?.context("no config")?;
         let Some(name) = config.data["status"]["dataSecretName"].as_str() else { return Ok(None) };

@@ -55,13 +55,13 @@ pub async fn act(
         Action::RestoreKeys => {
             controller
                 .keys
-                .restore(reconcile, &objects::wanted_keys(observed, cluster), &source().await?.keys)
+                .restore(reconcile, &objects::desired_keys(observed, cluster), &source().await?.keys)
                 .await
         }
         Action::RestoreKeyring => {
-            let (sealed, wanted) =
+            let (sealed, desired) =
                 (source().await?.keyring, observed.key_generation().context("no keys are wanted")?);
-            encryption::restore(reconcile, super::key_secret(controller, observed), sealed.as_ref(), wanted)
+            encryption::restore(reconcile, super::key_secret(controller, observed), sealed.as_ref(), desired)
                 .await
         }
         Action::HandOver => reconcile.apply(&hand_over(observed, run, &source().await?)).await,

@@ -48,8 +48,8 @@ pub async fn act(
             reconcile.apply(&secret).await
         }
         Action::WriteKubeconfigs(action) => {
-            let wanted = for_users(observed, objects::wanted_keys(observed, cluster));
-            controller.keys.act(reconcile, &wanted.context("the tunnel has no address")?, action).await
+            let desired = for_users(observed, objects::desired_keys(observed, cluster));
+            controller.keys.act(reconcile, &desired.context("the tunnel has no address")?, action).await
         }
         Action::CorrectClients(record) => {
             let pods = serde_json::from_value(client::deployment(record)["spec"]["template"].take())?;

@@ -107,7 +107,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             Members::StartUpdate(_) => {
                 format!(
                     "updating the controllers to {} in place",
-                    observed.object.spec.wanted_version().unwrap_or_default()
+                    observed.object.spec.desired_version().unwrap_or_default()
                 )
             }
             Members::Restart(name, _) => {

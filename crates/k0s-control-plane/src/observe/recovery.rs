@@ -41,7 +41,7 @@ pub async fn observe(
     }
     if let Some(cluster) = &observed.cluster {
         let as_if_new =
-            keys::Wanted { in_use: false, ..crate::rules::objects::wanted_keys(observed, cluster) };
+            keys::DesiredKeys { in_use: false, ..crate::rules::objects::desired_keys(observed, cluster) };
         let action = keys::check(&keys::Purpose::ALL, &as_if_new, &observed.secrets, observed.now).action;
         facts.lacks_keys = matches!(action, Some(keys::Action::GenerateCas(_)));
     }

@@ -35,8 +35,8 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
     let is_known = !observed.is_adopting() && !controllers.clone().any(OwnMachine::is_hand_made);
     let (words, config) = (spec.words(), spec.cluster_config().ok()?);
     let is_single = k0s::flags(&words).iter().any(|flag| flag.name == "--single" && flag.is_true());
-    let is_wanted = observed.object.annotations().get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
-    let endpoint = cluster.endpoint().filter(|_| is_wanted && spec.tunnel().is_none());
+    let is_desired = observed.object.annotations().get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+    let endpoint = cluster.endpoint().filter(|_| is_desired && spec.tunnel().is_none());
     let config_digest = observed.push.applied.clone().filter(|_| is_pushed(observed)).unwrap_or_default();
     let is_proven = config_digest.is_empty() || with_record(observed).is_some_and(|it| it.is_proven());
     Some(Subject {
@@ -88,8 +88,8 @@ fn with_record(observed: &Observed) -> Option<Config<'_>> {
         k0s::digest(&json!([machine.annotation(CONFIG_HASH), template, machine.object.spec.version]))
     };
     let revisions = observed.joined().filter(|it| !it.object.is_deleting()).map(revision).collect();
-    let wanted = observed.desired.as_ref()?.config.dynamic_part();
-    Some(Config { wanted, revisions, record: record(observed) })
+    let desired = observed.desired.as_ref()?.config.dynamic_part();
+    Some(Config { desired, revisions, record: record(observed) })
 }
 
 /// The dynamic configuration that the running cluster should have. It lacks settings that were taken back.

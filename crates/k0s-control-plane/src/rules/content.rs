@@ -44,7 +44,7 @@ pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action
     if machine.is_hand_made() || machine.object.is_deleting() {
         return None;
     }
-    let wanted = match recorded(machine).or_else(|| observed.content.rendered.get(machine.name()).cloned()) {
+    let desired = match recorded(machine).or_else(|| observed.content.rendered.get(machine.name()).cloned()) {
         _ if references(&observed.object).is_empty() => None,
         None if stored == Some(PENDING) && !machine.has(JOINED_AT) => return None,
         known => {
@@ -56,8 +56,8 @@ pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action
             Some(json!(all).to_string())
         }
     };
-    (stored != wanted.as_deref())
-        .then(|| patch::annotate(&machine.object, &json!({ REFERENCED_CONTENT: wanted })))
+    (stored != desired.as_deref())
+        .then(|| patch::annotate(&machine.object, &json!({ REFERENCED_CONTENT: desired })))
 }
 
 pub fn warnings(observed: &Observed) -> impl Iterator<Item = Event> {

@@ -12,7 +12,7 @@ use k0s::ClusterConfig;
 use membership::Step;
 use reconcile::Effect;
 use serde_json::json;
-use workload::keys::{ISSUED_FOR, Route, Wanted};
+use workload::keys::{DesiredKeys, ISSUED_FOR, Route};
 
 use crate::model::annotations::FORMER_ENDPOINT;
 use crate::model::{Action, Desired, Observed, OwnMachine, patch};
@@ -49,7 +49,7 @@ pub fn marks(observed: &Observed) -> Vec<Effect<Action>> {
     let names = |config: &ClusterConfig| json!([config::external_address(config), config.get("api.sans")]);
     let lacks_it = |machine: &OwnMachine| {
         let both = machine.k0s_config().zip(Desired::of_existing(observed, machine));
-        both.map_or(machine.is_hand_made(), |(is, wanted)| names(is) != names(&wanted.config))
+        both.map_or(machine.is_hand_made(), |(is, desired)| names(is) != names(&desired.config))
     };
     let unmarked =
         observed.machines.iter().filter(|it| !it.is_released() && !it.has(FORMER_ENDPOINT) && lacks_it(it));
@@ -57,7 +57,7 @@ pub fn marks(observed: &Observed) -> Vec<Effect<Action>> {
 }
 
 /// `<cluster>-kubeconfig`. With a route, it also accepts controllers whose certificates lack the endpoint.
-pub fn kubeconfig(observed: &Observed, mut wanted: Wanted) -> Wanted {
+pub fn kubeconfig(observed: &Observed, mut desired: DesiredKeys) -> DesiredKeys {
     let are_marked = || {
         observed.desired.is_some() && observed.joined().all(|it| it.config_read) && marks(observed).is_empty()
     };
@@ -68,9 +68,9 @@ pub fn kubeconfig(observed: &Observed, mut wanted: Wanted) -> Wanted {
         }
         _ => None,
     };
-    let secrets = vec![kubeconfig_secret(&wanted.cluster)];
-    wanted.route = server.map(|it| Route { secrets, server: format!("https://{it}"), proxy_url: None });
-    tunnel::for_cluster_api(observed, wanted)
+    let secrets = vec![kubeconfig_secret(&desired.cluster)];
+    desired.route = server.map(|it| Route { secrets, server: format!("https://{it}"), proxy_url: None });
+    tunnel::for_cluster_api(observed, desired)
 }
 
 /// An endpoint that does not answer may be a typing error, to which a new controller would send all pods. But a virtual

@@ -27,22 +27,22 @@ pub fn installation(observed: &Observed) -> Option<Update> {
 /// administrator can write anything.
 pub fn new_version(observed: &Observed, machine: &OwnMachine) -> Option<Version> {
     let spec = &observed.object.spec;
-    let wanted = spec.k0s_version().filter(|_| spec.updates_in_place())?;
+    let desired = spec.k0s_version().filter(|_| spec.updates_in_place())?;
     let running = observed.control_node(machine.name())?.version.parse::<Version>().ok()?.completed();
-    (running == wanted && machine.version()? != wanted).then_some(wanted)
+    (running == desired && machine.version()? != desired).then_some(desired)
 }
 
 /// The version of a Machine if that is not the desired one. It may also have completed an update that a user has taken
 /// back meanwhile.
 pub fn other_version(observed: &Observed, machine: &OwnMachine) -> Option<Version> {
-    let wanted = observed.object.spec.k0s_version()?;
+    let desired = observed.object.spec.k0s_version()?;
     let installed = observed.control_node(machine.name()).and_then(|node| {
         let signal = node.signal.as_ref()?;
         let changed_by_hand = signal.status == "Completed" && signal.version != node.version;
         let is_ours = signal.plan.starts_with(&plan_prefix(observed)) && !changed_by_hand;
         Some(node.version.parse::<Version>().ok().filter(|_| is_ours)?.completed())
     });
-    oldest_version(observed, machine).into_iter().chain(installed).find(|version| *version != wanted)
+    oldest_version(observed, machine).into_iter().chain(installed).find(|version| *version != desired)
 }
 
 /// The version of a Machine, unless its controller runs an older Kubernetes: a pre-installed k0s is started whatever

@@ -51,7 +51,7 @@ fn decide(observed: &Observed, members: Option<&Members>, busy: Option<&str>) ->
     };
     encryption::next(&encryption::Facts {
         cluster: observed.cluster_name(),
-        wanted: own
+        desired: own
             .ring()
             .filter(|_| loses_data(observed))
             .map(|it| it.generation)
@@ -120,18 +120,18 @@ pub fn validate(observed: &mut Observed) {
 }
 
 fn error(observed: &Observed) -> Option<ValidationError> {
-    let (own, cluster, wanted) =
+    let (own, cluster, desired) =
         (&observed.keyring, observed.cluster_name(), observed.object.spec.key_generation());
     if own.ring().is_none() {
         // Lost keys are no fault of the spec.
-        wanted.filter(|_| !observed.had_keyring())?;
-        let why = encryption::misfit(cluster, wanted, own.found(), None);
+        desired.filter(|_| !observed.had_keyring())?;
+        let why = encryption::misfit(cluster, desired, own.found(), None);
         if let Some(why) = why.or_else(|| observed.machines.iter().find_map(other_keys)) {
             const FIELD: &str = "spec.secretsEncryption";
             return Some(ValidationError::new(FIELD, "", why.trim_start_matches(FIELD).trim()));
         }
     }
-    encryption::errors(cluster, wanted, own.ring(), loses_data(observed))
+    encryption::errors(cluster, desired, own.ring(), loses_data(observed))
 }
 
 /// Whether a controller has the user's own flag. It keeps that when the spec no longer has it.

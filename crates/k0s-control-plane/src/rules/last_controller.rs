@@ -25,9 +25,9 @@ pub fn effects(observed: &Observed, machine: &OwnMachine) -> Vec<Effect<Action>>
         && observed.recovery.record.run_in(Phase::Checked).is_none();
     let staying = observed.joined().filter(|it| !it.object.is_deleting() && !it.is_host_gone());
     let is_only = keeps_host && staying.map(OwnMachine::name).eq([machine.name()]);
-    let label = |what: ObjectId, uid: String, is_there: bool, is_wanted: bool| {
-        let patch = json!({ "metadata": { "labels": { KEEPS_CLUSTER: is_wanted.then_some("true") } } });
-        (is_there != is_wanted).then_some(Effect::Patch { what, guard: Guard::Uid(uid), patch })
+    let label = |what: ObjectId, uid: String, is_there: bool, is_desired: bool| {
+        let patch = json!({ "metadata": { "labels": { KEEPS_CLUSTER: is_desired.then_some("true") } } });
+        (is_there != is_desired).then_some(Effect::Patch { what, guard: Guard::Uid(uid), patch })
     };
     let host = machine.infrastructure.as_ref().zip(machine.infrastructure_kind.clone()).and_then(
         |(host, resource)| {

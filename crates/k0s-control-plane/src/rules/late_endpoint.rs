@@ -15,11 +15,11 @@ fn set_up_for<'a>(observed: &Observed, machine: &'a OwnMachine) -> Option<&'a st
     {
         return None;
     }
-    let (is, wanted) = (machine.k0s_config()?, Desired::of_existing(observed, machine)?.config);
+    let (is, desired) = (machine.k0s_config()?, Desired::of_existing(observed, machine)?.config);
     let own = observed.object.spec.k0s_config_spec.cluster_config().ok()?;
     if let Some(address) = external_address(is).filter(|_| external_address(&own).is_none())
-        && let Some(present) = external_address(&wanted)
-        && is.api_port() == wanted.api_port()
+        && let Some(present) = external_address(&desired)
+        && is.api_port() == desired.api_port()
     {
         return (address != present).then_some(address);
     }

@@ -87,19 +87,19 @@ pub fn record(spec: &K0sControlPlaneSpec) -> Value {
 /// The patches for one Machine at a time, its record last. Machines that are being deleted get them too, because a
 /// shorter timeout is how users end a drain.
 pub fn effects(observed: &Observed) -> Vec<Effect<Action>> {
-    let wanted = record(&observed.object.spec);
+    let desired = record(&observed.object.spec);
     let mut all = observed.machines.iter().filter(|machine| machine.has(ANNOTATION_CONTROL_PLANE_HOOK));
-    all.find_map(|machine| patches(observed, machine, &wanted)).unwrap_or_default()
+    all.find_map(|machine| patches(observed, machine, &desired)).unwrap_or_default()
 }
 
-fn patches(observed: &Observed, machine: &OwnMachine, wanted: &Value) -> Option<Vec<Effect<Action>>> {
+fn patches(observed: &Observed, machine: &OwnMachine, desired: &Value) -> Option<Vec<Effect<Action>>> {
     let former: Value =
         machine.annotation(TEMPLATE).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
-    if former == *wanted || !machine.is_read() {
+    if former == *desired || !machine.is_read() {
         return None;
     }
     let changed = |key: &str| {
-        let mut changes = changes(&former["metadata"][key], &wanted["metadata"][key]);
+        let mut changes = changes(&former["metadata"][key], &desired["metadata"][key]);
         changes.retain(|name, value| {
             let chooses = key == "labels" && name == LABEL_CONTROL_PLANE;
             is_free(observed, name)
@@ -114,8 +114,8 @@ fn patches(observed: &Observed, machine: &OwnMachine, wanted: &Value) -> Option<
         .map(|(what, uid)| Effect::Patch { what, guard: Guard::Uid(uid), patch: patch.clone() })
         .collect();
 
-    patch["metadata"]["annotations"][TEMPLATE] = wanted.to_string().into();
-    let mut spec = changes(&former["spec"], &wanted["spec"]);
+    patch["metadata"]["annotations"][TEMPLATE] = desired.to_string().into();
+    let mut spec = changes(&former["spec"], &desired["spec"]);
     if let Some(deletion) = spec.get_mut("deletion").filter(|it| it.is_object()) {
         *deletion = changes(&former["spec"]["deletion"], deletion).into();
     }
@@ -126,7 +126,7 @@ fn patches(observed: &Observed, machine: &OwnMachine, wanted: &Value) -> Option<
 }
 
 /// The members that differ, and null for those that are gone.
-fn changes(former: &Value, wanted: &Value) -> Map<String, Value> {
-    let keys = [former, wanted].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
-    keys.filter(|key| former[key] != wanted[key]).map(|key| (key.clone(), wanted[key].clone())).collect()
+fn changes(former: &Value, desired: &Value) -> Map<String, Value> {
+    let keys = [former, desired].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
+    keys.filter(|key| former[key] != desired[key]).map(|key| (key.clone(), desired[key].clone())).collect()
 }

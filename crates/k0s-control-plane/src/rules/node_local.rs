@@ -41,17 +41,17 @@ fn difference(observed: &Observed, machine: &OwnMachine) -> Option<Members> {
     const MEMBER_NAME: &str = "storage.etcd.extraArgs.name";
     let (is, desired) = (machine.k0s_config()?, Desired::of_existing(observed, machine)?);
     // A member keeps the name with which it has joined, also after an update to a k0s that would be given another.
-    let mut wanted = desired.config;
-    if let Some(name) = is.get(MEMBER_NAME).filter(|_| wanted.get(MEMBER_NAME).is_none()) {
-        wanted.set(MEMBER_NAME, name.clone());
+    let mut target = desired.config;
+    if let Some(name) = is.get(MEMBER_NAME).filter(|_| target.get(MEMBER_NAME).is_none()) {
+        target.set(MEMBER_NAME, name.clone());
     }
-    let lacks_file = health_paths::file(&wanted).is_some() && health_paths::file(is).is_none();
-    let mut wanted = local(observed, &wanted);
+    let lacks_file = health_paths::file(&target).is_some() && health_paths::file(is).is_none();
+    let mut target = local(observed, &target);
     // Only a new host gets that file, which is no reason to keep the OIDC issuer whose removal makes it possible.
     if lacks_file {
-        wanted["api"]["extraArgs"]["authentication-config"] = Value::Null;
+        target["api"]["extraArgs"]["authentication-config"] = Value::Null;
     }
-    Some(k0s::config_patch(&local(observed, is), &wanted))
+    Some(k0s::config_patch(&local(observed, is), &target))
 }
 
 /// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.

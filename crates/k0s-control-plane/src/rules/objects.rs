@@ -44,9 +44,9 @@ pub fn as_controller(observed: &Observed) -> OwnerReference {
     OwnerReference { controller: Some(true), ..observed.object.owner_ref(&()).unwrap_or_default() }
 }
 
-pub fn wanted_keys(observed: &Observed, cluster: &Cluster) -> keys::Wanted {
+pub fn desired_keys(observed: &Observed, cluster: &Cluster) -> keys::DesiredKeys {
     let metadata = observed.object.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
-    keys::Wanted {
+    keys::DesiredKeys {
         cluster: cluster.name_any(),
         cluster_uid: cluster.uid().unwrap_or_default(),
         owner: as_controller(observed),

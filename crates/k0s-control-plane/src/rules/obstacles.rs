@@ -23,7 +23,7 @@ pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
             "waiting for spec.controlPlaneEndpoint of the Cluster; set it to the address of your load balancer unless \
              the infrastructure provider creates one"
         }
-        Some(_) if observed.object.spec.wanted_version().is_none() => {
+        Some(_) if observed.object.spec.desired_version().is_none() => {
             let message = "spec.version: the field is empty, and no Machine shows which version this cluster runs; \
                  set it to that version";
             return Some((reason::INVALID_SPEC, message.to_owned()));
@@ -75,7 +75,7 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
 
 /// What is built or installed now would be outdated as soon as the topology sets its version.
 pub fn topology_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.wanted_version());
+    let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.desired_version());
     let topology = cluster.topology_version()?;
     let on_the_way = cluster.annotations().get(ANNOTATION_UPGRADE_STEP).map(String::as_str);
     (own != Some(topology) && own != on_the_way).then(|| {

@@ -28,9 +28,9 @@ pub fn kept(observed: &Observed) -> Option<&Ranges> {
 
 /// The first controller of a restore needs the ranges when no Machine is left to tell them.
 pub fn record(observed: &Observed) -> Option<Effect<Action>> {
-    let wanted = observed.desired.as_ref()?.kept_ranges.as_ref().map(|it| json!(it).to_string());
-    (observed.object.annotations().get(KEPT_RANGES) != wanted.as_ref())
-        .then(|| patch::record(observed, &json!({ KEPT_RANGES: wanted })))
+    let desired = observed.desired.as_ref()?.kept_ranges.as_ref().map(|it| json!(it).to_string());
+    (observed.object.annotations().get(KEPT_RANGES) != desired.as_ref())
+        .then(|| patch::record(observed, &json!({ KEPT_RANGES: desired })))
 }
 
 pub fn warnings(observed: &Observed) -> Vec<Event> {

@@ -136,10 +136,10 @@ fn installed_too_old(observed: &Observed, machines: &[&OwnMachine], why: &Upgrad
 
 /// The same for the k0s configuration alone.
 pub fn refused_config(observed: &Observed) -> Option<String> {
-    let wanted = &observed.desired.as_ref()?.config;
-    let wanted = fixed(observed.object.spec.storage(), wanted);
+    let desired = &observed.desired.as_ref()?.config;
+    let desired = fixed(observed.object.spec.storage(), desired);
     let recorded: Vec<_> = observed.joined().filter_map(fixed_of).collect();
-    let differs = |key: &str| recorded.first().filter(|_| recorded.iter().all(|is| is[key] != wanted[key]));
+    let differs = |key: &str| recorded.first().filter(|_| recorded.iter().all(|is| is[key] != desired[key]));
     if differs("storage").is_some() {
         return Some(
             "spec.k0sConfigSpec: the kind of storage (k0s.spec.storage, --single) cannot change in a cluster that \
@@ -151,7 +151,7 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
         return Some(format!(
             "spec.k0sConfigSpec.k0s.spec.api.k0sApiPort: {}: a new controller could not join the others at this port; \
              set it back to {port}",
-            wanted["joinPort"]
+            desired["joinPort"]
         ));
     }
     let flags = |config: &ClusterConfig| {
@@ -162,18 +162,18 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
         return Some("spec.k0sConfigSpec.k0s.spec.api: with another etcd-prefix or etcd-servers, the API server would not find the cluster's data; set it back".to_owned());
     }
     let confirmed =
-        observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
+        observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| desired["database"] == **it);
     if differs("database").is_some() && !confirmed {
         return Some(format!(
             "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would \
              initialize a second cluster; set it back, or annotate the control plane with \
              {SAME_DATABASE}={} if only the database's address has changed",
-            wanted["database"]
+            desired["database"]
         ));
     }
     let network =
         |of: &Value| ClusterConfig::from_user(Some(&json!({"spec": {"network": of["network"]}}))).ok();
-    let refused = k0s::changes_refused(&network(differs("network")?)?, &network(&wanted)?);
+    let refused = k0s::changes_refused(&network(differs("network")?)?, &network(&desired)?);
     refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
 }
 

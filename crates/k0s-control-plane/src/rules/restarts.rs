@@ -53,14 +53,14 @@ fn failure(observed: &Observed, machine: &OwnMachine) -> Option<(Timestamp, Stri
     Some((wait.ok().filter(|again| observed.now < *again)?, why))
 }
 
-fn wanted(observed: &Observed) -> impl Iterator<Item = &OwnMachine> {
+fn desired(observed: &Observed) -> impl Iterator<Item = &OwnMachine> {
     let edited = observed.joined().filter(|it| patch(observed, it).is_some());
     certificates::due_by_login(observed).chain(edited).filter(|it| !it.object.is_deleting())
 }
 
 /// The Machines that are due. One that has failed holds up neither the others nor an update.
 pub fn due(observed: &Observed) -> Vec<String> {
-    wanted(observed).filter(|it| failure(observed, it).is_none()).map(|it| it.name().to_owned()).collect()
+    desired(observed).filter(|it| failure(observed, it).is_none()).map(|it| it.name().to_owned()).collect()
 }
 
 /// What the next restart of this Machine changes in its file.
@@ -87,7 +87,7 @@ pub fn obstacle(observed: &Observed) -> Option<(Reason, String)> {
         );
         return Some((reconciled::CONFIG_TAKEN_BACK, message));
     }
-    let (name, (again, why)) = wanted(observed).find_map(|it| Some((it.name(), failure(observed, it)?)))?;
+    let (name, (again, why)) = desired(observed).find_map(|it| Some((it.name(), failure(observed, it)?)))?;
     let purpose = purpose(observed, name);
     Some((
         reconciled::RESTART_FAILED,

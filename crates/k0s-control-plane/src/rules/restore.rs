@@ -16,10 +16,10 @@ pub fn effects(observed: &Observed) -> Vec<Effect<Action>> {
     let cluster =
         observed.cluster.as_ref().filter(|it| !it.paused() && it.metadata.deletion_timestamp.is_none());
     let Some(cluster) = cluster else { return Vec::new() };
-    let mut effects = keys::take_back_cas(&objects::wanted_keys(observed, cluster), &observed.secrets);
-    let plain = objects::wanted_keys(observed, cluster);
-    for wanted in crate::rules::tunnel::for_users(observed, plain.clone()).into_iter().chain([plain]) {
-        effects.extend(keys::mend_kubeconfigs(&wanted, &observed.secrets));
+    let mut effects = keys::take_back_cas(&objects::desired_keys(observed, cluster), &observed.secrets);
+    let plain = objects::desired_keys(observed, cluster);
+    for desired in crate::rules::tunnel::for_users(observed, plain.clone()).into_iter().chain([plain]) {
+        effects.extend(keys::mend_kubeconfigs(&desired, &observed.secrets));
     }
     if let Some((lock, owner)) = observed.cached_lock.as_ref().zip(cluster.owner_ref(&())) {
         let what = ObjectId::of::<ConfigMap>(lock.namespace(), lock.name());

@@ -110,11 +110,11 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tu
     let spec = &observed.object.spec;
     let versions = in_place::other_version(observed, machine).zip(spec.k0s_version());
     let mut found = Comparison {
-        version: versions.map(|(is, wanted)| format!("Version {is}, {wanted} required")),
+        version: versions.map(|(is, desired)| format!("Version {is}, {desired} required")),
         ..Comparison::default()
     };
     if let Some((clone, (template, field))) = machine.infrastructure.as_ref().zip(spec.infrastructure_ref()) {
-        let differs = |key, wanted: &str| clone.annotation(key).is_some_and(|is| is != wanted);
+        let differs = |key, desired: &str| clone.annotation(key).is_some_and(|is| is != desired);
         let kind = format!("{}.{}", template.kind, template.api_group);
         if differs(ANNOTATION_CLONED_FROM_NAME, &template.name)
             || differs(ANNOTATION_CLONED_FROM_GROUP_KIND, &kind)

@@ -11,18 +11,18 @@ use crate::rules::up_to_date;
 /// Only those who can read the Secrets of the management cluster, or are root on the host, can read the data of these.
 const KEEP_NO_USER_DATA: [&str; 3] = ["RemoteMachine", "DockerMachine", "DevMachine"];
 
-fn is_wanted(observed: &Observed) -> bool {
+fn is_desired(observed: &Observed) -> bool {
     observed.object.spec.rollout.as_ref().and_then(|it| it.replace_first_machine) == Some(true)
 }
 
 /// What is recorded on a new Machine.
 pub fn record(observed: &Observed) -> Option<String> {
-    is_wanted(observed).then(|| (!observed.is_founded()).to_string())
+    is_desired(observed).then(|| (!observed.is_founded()).to_string())
 }
 
 /// Why a founder is replaced, once it has done its work.
 pub fn change(observed: &Observed, machine: &OwnMachine) -> Option<String> {
-    (is_wanted(observed)
+    (is_desired(observed)
         && machine.annotation(CA_KEYS_IN_DATA) == Some(HAS_CA_KEYS)
         && matches!(machine.record(), Record::Joined(_))
         && up_to_date::can_be_replaced(observed))

@@ -13,7 +13,7 @@ use crate::model::Observed;
 /// `kubectl replace` removes it again, so the Machines come first. The newest version that has joined counts, so that an
 /// update that has begun is completed, and one that never worked is not.
 pub fn to_record(observed: &Observed) -> Option<String> {
-    if observed.object.spec.wanted_version().is_some() {
+    if observed.object.spec.desired_version().is_some() {
         return None;
     }
     let mut machines: Vec<_> = observed.voters().collect();

@@ -55,7 +55,7 @@ impl Report<'_> {
             return all;
         }
         let spec = &observed.object.spec;
-        let wanted = usize::try_from(spec.effective_replicas()).unwrap_or(1);
+        let desired = usize::try_from(spec.effective_replicas()).unwrap_or(1);
         let (staying, existing) =
             (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
@@ -75,13 +75,13 @@ impl Report<'_> {
                 up::TYPE,
                 (false, up::NOT_SCALING_UP),
                 (true, up::SCALING_UP),
-                (staying < wanted).then(|| format!("{staying} of {wanted} controllers; {step}")),
+                (staying < desired).then(|| format!("{staying} of {desired} controllers; {step}")),
             ),
             unless(
                 down::TYPE,
                 (false, down::NOT_SCALING_DOWN),
                 (true, down::SCALING_DOWN),
-                (existing > wanted).then(|| format!("{existing} Machines instead of {wanted}; {step}")),
+                (existing > desired).then(|| format!("{existing} Machines instead of {desired}; {step}")),
             ),
             self.rolling_out(&step),
             self.in_place_update(),

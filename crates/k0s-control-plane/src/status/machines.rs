@@ -99,12 +99,12 @@ impl Report<'_> {
         let lines: Vec<_> = found.differences().iter().map(|it| format!("* {it}")).collect();
         let reason = if lines.is_empty() { current::UP_TO_DATE } else { current::NOT_UP_TO_DATE };
         let health = self.health(machine);
-        let mut wanted =
+        let mut desired =
             vec![Condition::new(current::TYPE, lines.is_empty(), reason, lines.join("\n")), health.clone()];
-        wanted.extend(
+        desired.extend(
             self.facts.storage.is_etcd().then_some(Condition { type_: ETCD_MEMBER_HEALTHY, ..health }),
         );
-        wanted.extend(Component::ALL.into_iter().filter_map(|component| self.component(machine, component)));
+        desired.extend(Component::ALL.into_iter().filter_map(|component| self.component(machine, component)));
 
         let old = machine.object.conditions();
         // Cluster API sorts the list, so the driver cannot tell whether an apply would change it.
@@ -115,12 +115,13 @@ impl Report<'_> {
         };
         let is_obsolete = |component| {
             conditions::find(old, type_of(component)).is_some()
-                && wanted.iter().all(|it| it.type_ != type_of(component))
+                && desired.iter().all(|it| it.type_ != type_of(component))
         };
-        if wanted.iter().all(is_set) && !Component::ALL.into_iter().any(is_obsolete) {
+        if desired.iter().all(is_set) && !Component::ALL.into_iter().any(is_obsolete) {
             return None;
         }
-        let list = reconcile::stored_conditions(&wanted, &json!({ "conditions": old }), None, self.facts.now);
+        let list =
+            reconcile::stored_conditions(&desired, &json!({ "conditions": old }), None, self.facts.now);
         let what = ObjectId::of::<Machine>(self.observed.namespace(), machine.name());
         let part = part_of(&what, &machine.object.uid()?, json!({ "status": { "conditions": list } }));
         Some(Effect::ApplyStatus(Box::new(part)))

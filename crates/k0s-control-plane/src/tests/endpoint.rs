@@ -37,7 +37,7 @@ fn moving(count: usize) -> Observed {
 }
 
 fn route(observed: &Observed) -> Option<String> {
-    let plain = objects::wanted_keys(observed, observed.cluster.as_ref().unwrap());
+    let plain = objects::desired_keys(observed, observed.cluster.as_ref().unwrap());
     endpoint::kubeconfig(observed, plain).route.map(|it| it.server)
 }
 

@@ -217,8 +217,8 @@ fn i21_an_older_pre_installed_k0s_starts_without_the_file() {
         assert!(std::process::Command::new("sh").args(["-ec", command]).current_dir(dir).status().unwrap().success());
         let written: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
         let opens = k0s::Feature::AnonymousProbes.in_version(&version.parse().unwrap());
-        let wanted = if opens { json!({"authentication-config": FILE}) } else { json!({"anonymous-auth": "false"}) };
-        assert_eq!(written["spec"]["api"]["extraArgs"], wanted, "{version}");
+        let desired = if opens { json!({"authentication-config": FILE}) } else { json!({"anonymous-auth": "false"}) };
+        assert_eq!(written["spec"]["api"]["extraArgs"], desired, "{version}");
     }
 }
 
@@ -255,7 +255,7 @@ fn closed_health_paths_are_named_while_the_first_controller_cannot_be_reached() 
 
 #[test]
 fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
-    for (host, port, bound, own, wanted) in [
+    for (host, port, bound, own, desired) in [
         ("lb", 443, None, json!({}), json!({"externalAddress": "lb:443"})),
         ("fd00::1", 443, None, json!({}), json!({"externalAddress": "[fd00::1]:443"})),
         ("lb", 443, Some(443), json!({}), json!({"externalAddress": "lb:443"})),
@@ -270,7 +270,7 @@ fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
             &mut observed,
             json!({"controlPlaneEndpoint": {"host": host, "port": port}, "clusterNetwork": {"apiServerPort": bound}}),
         );
-        assert_eq!(next_api(&observed), wanted);
+        assert_eq!(next_api(&observed), desired);
         assert_eq!(warning(&observed, "EndpointPortMismatch"), None);
     }
     let mut old = with_spec(0, json!({"version": "v1.33.5"}));

@@ -94,7 +94,7 @@ fn t24_only_the_kubeconfig_of_a_kept_tunnel_is_renewed_even_while_a_change_is_re
     assert_eq!((tunnel::effects(&observed), tunnel::obstacle(&observed)), (vec![], None));
     edit(&mut observed, json!({"k0sConfigSpec": {"tunneling": {"tunnelingNodePort": 32000}}}));
     assert!(tunnel::obstacle(&observed).unwrap().ends_with("set it back to 31443"));
-    let plain = objects::wanted_keys(&observed, observed.cluster.as_ref().unwrap());
+    let plain = objects::desired_keys(&observed, observed.cluster.as_ref().unwrap());
     let route = tunnel::for_users(&observed, plain).unwrap().route.unwrap();
     assert_eq!(
         json!(route),

@@ -194,23 +194,23 @@ fn c46_a_former_port_stays_open_until_machines_and_clients_have_left_it() {
 #[test]
 fn c46_the_kubeconfig_of_cluster_api_keeps_the_way_that_has_answered_first() {
     let mut observed = tunnelled(&json!({}));
-    let wanted = |observed: &mut Observed, annotations| {
+    let desired = |observed: &mut Observed, annotations| {
         observed.tunnel.kubeconfig =
             Some(entry(&ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
-        tunnel::for_cluster_api(observed, objects::wanted_keys(observed, observed.cluster.as_ref().unwrap()))
+        tunnel::for_cluster_api(observed, objects::desired_keys(observed, observed.cluster.as_ref().unwrap()))
     };
-    let direct = wanted(&mut observed, None);
+    let direct = desired(&mut observed, None);
     let answer = std::mem::replace(&mut observed.workload, Reach::No(String::new()));
-    assert_eq!(wanted(&mut observed, Some(direct.annotations)).route, None);
-    let tunnelled = wanted(&mut observed, None);
+    assert_eq!(desired(&mut observed, Some(direct.annotations)).route, None);
+    let tunnelled = desired(&mut observed, None);
     assert_eq!(tunnelled.route.as_ref().unwrap().server, "https://10.96.0.9:6443");
     observed.workload = answer;
-    assert_eq!(wanted(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
+    assert_eq!(desired(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
     set(&mut observed, &json!({"enabled": false}));
-    assert_eq!(wanted(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
+    assert_eq!(desired(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
     assert_condition(&observed, "StillNeeded", "delete Secret c-kubeconfig");
     assert!(!outdated(&observed));
-    assert_eq!((wanted(&mut observed, None).route, outdated(&observed)), (None, true));
+    assert_eq!((desired(&mut observed, None).route, outdated(&observed)), (None, true));
 }
 
 #[test]
@@ -225,7 +225,7 @@ fn the_name_of_the_kubeconfig_of_another_cluster_is_given_up() {
         |observed: &Observed| tunnel::effects(observed).iter().any(|it| matches!(it, Effect::Delete { .. }));
     assert!(!deletes(&observed));
     observed.tunnel.taken_words.push("proxy");
-    let plain = objects::wanted_keys(&observed, observed.cluster.as_ref().unwrap());
+    let plain = objects::desired_keys(&observed, observed.cluster.as_ref().unwrap());
     assert_eq!(tunnel::for_users(&observed, plain).unwrap().kubeconfig_secrets(), ["c-proxied-kubeconfig"]);
     assert!(deletes(&observed));
 }

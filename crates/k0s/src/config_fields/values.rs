@@ -60,9 +60,9 @@ impl<'a> Rules<'a, '_> {
         }
     }
 
-    fn text(&mut self, pattern: &str, wanted: &str, is_valid: impl Fn(&str) -> bool) {
+    fn text(&mut self, pattern: &str, desired: &str, is_valid: impl Fn(&str) -> bool) {
         let is_wrong = |value: &Value| value.as_str().is_some_and(|text| !is_valid(text));
-        self.report(Flaw::Value, pattern, &format!("must be {wanted}"), is_wrong);
+        self.report(Flaw::Value, pattern, &format!("must be {desired}"), is_wrong);
     }
 
     fn one_of(&mut self, pattern: &str, choices: &[&str]) {
@@ -84,8 +84,8 @@ impl<'a> Rules<'a, '_> {
         self.text("api.address", ADDRESS, |text| text.is_empty() || is_address(text));
         self.text("api.sans.*", host, is_host);
         let with_port = Feature::ExternalAddressWithPort.in_version(self.check.version);
-        let wanted = if with_port { "a host or host:port, without a scheme" } else { host };
-        self.text("api.externalAddress", wanted, |text| {
+        let desired = if with_port { "a host or host:port, without a scheme" } else { host };
+        self.text("api.externalAddress", desired, |text| {
             text.is_empty() || is_host(text) || (with_port && host_and_port(text).is_some())
         });
         if self.check.since(31) {

@@ -20,11 +20,11 @@ use workload::keys::{self, Purpose};
 
 use super::clients::etcd::Connection;
 use super::clients::hosted::Hosted;
+use super::model::desired::Desired;
 use super::model::labels::CLUSTER_UID;
 use super::model::members::Member;
 use super::model::observed::Observed;
 use super::model::storage::Source;
-use super::model::wanted::Wanted;
 use super::objects::config::config_secret;
 use super::objects::etcd::peers;
 use super::objects::{nats, secrets, worker_proxy};
@@ -43,7 +43,7 @@ struct Actor<'a> {
     hosted: &'a Hosted,
     reconcile: &'a Reconcile<HostedCluster>,
     observed: &'a Observed,
-    wanted: &'a Wanted<'a>,
+    desired: &'a Desired<'a>,
     situation: &'a Situation<'a>,
 }
 
@@ -60,8 +60,8 @@ pub(super) async fn act(
     }
     let situation = Situation::of(observed)
         .map_err(|errors| anyhow!("the spec is invalid: {}", ValidationError::join(&errors)))?;
-    let wanted = &situation.wanted;
-    let actor = Actor { hosted, reconcile, observed, wanted, situation: &situation };
+    let desired = &situation.desired;
+    let actor = Actor { hosted, reconcile, observed, desired, situation: &situation };
     match action {
         Action::KeepCas => kept_cas::keep(hosted, reconcile, observed).await,
         Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
@@ -69,11 +69,11 @@ pub(super) async fn act(
         Action::WriteWorkerProxy => actor.write_worker_proxy().await,
         Action::WriteMetricsClient => {
             let (pair, ca) = actor.issue(pki::metrics_client()).await?;
-            let (name, issued_for) = (wanted.names.metrics_client(), pki::certificates_digest(&ca)?);
-            actor.write_secret(secrets::pair(wanted, &name, &pair, Some(&issued_for))).await
+            let (name, issued_for) = (desired.names.metrics_client(), pki::certificates_digest(&ca)?);
+            actor.write_secret(secrets::pair(desired, &name, &pair, Some(&issued_for))).await
         }
         Action::WriteNatsCertificate(name) => {
-            reconcile.create_new(&nats::secret(wanted, name, reconcile.now)?).await.map(|()| true)
+            reconcile.create_new(&nats::secret(desired, name, reconcile.now)?).await.map(|()| true)
         }
         Action::Defragment(pod) => {
             // One that fails is not tried again before the next scheduled time.
@@ -95,12 +95,12 @@ pub(super) async fn act(
         }
         Action::Disarm(pod) => actor.connect(pod).await?.disarm().await,
         Action::RecordSpec => {
-            reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(wanted)).await
+            reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(desired)).await
         }
         Action::WriteKubeconfig => actor.write_kubeconfig().await,
         Action::PushConfig(config) => actor.push_config(config).await,
         Action::AddLearner(pod) => {
-            let url = format!("https://{pod}.{}:2380", peers(wanted));
+            let url = format!("https://{pod}.{}:2380", peers(desired));
             actor.leader().await?.add_learner(&url).await.map(|()| true)
         }
         Action::StartJob(job) => actor.start_job(job).await,
@@ -131,13 +131,13 @@ impl Actor<'_> {
         cas: &[CertificateType],
         certificates: &[EtcdCertificate],
     ) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, observed, wanted, .. } = *self;
+        let Self { hosted, reconcile, observed, desired, .. } = *self;
         let now = reconcile.now;
         let generated = self.reuse_cas(cas).await?;
         let purposes: Vec<_> = generated.iter().copied().map(purpose).collect();
         let mut etcd_ca = None;
         for (ca, pair) in generated.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
-            reconcile.create_new(&secrets::ca(wanted, *ca, &pair)).await?;
+            reconcile.create_new(&secrets::ca(desired, *ca, &pair)).await?;
             if *ca == CertificateType::Etcd {
                 etcd_ca = Some((pair.certificate.into_bytes(), Some(pair.key.expose().to_vec())));
             }
@@ -146,23 +146,23 @@ impl Actor<'_> {
         if certificates.is_empty() {
             return Ok(changed);
         }
-        let name = wanted.certificate_secret(CertificateType::Etcd);
+        let name = desired.certificate_secret(CertificateType::Etcd);
         let (ca, key) = match etcd_ca {
             Some(generated) => generated,
-            None => keys::read_ca(hosted.context.client(), &wanted.origin.namespace, &name).await?,
+            None => keys::read_ca(hosted.context.client(), &desired.origin.namespace, &name).await?,
         };
         let ca_digest = pki::certificates_digest(&ca)?;
         let mut issuing = Vec::new();
         for certificate in certificates.iter().copied() {
-            let (ca, key, template) = (ca.clone(), key.clone(), certificate.template(wanted));
+            let (ca, key, template) = (ca.clone(), key.clone(), certificate.template(desired));
             let pair = keys::in_background(move || Ca::parse(&ca, key.as_deref())?.issue(&template, now));
             issuing.push(async move { (certificate, pair.await) });
         }
         for (certificate, pair) in futures::future::join_all(issuing).await {
             let pair = pair.context("a certificate could not be issued")??;
-            let issued_for = certificate.issued_for(wanted, &ca_digest);
-            let mut secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
-            let former = former_end(observed, wanted, certificate);
+            let issued_for = certificate.issued_for(desired, &ca_digest);
+            let mut secret = secrets::pair(desired, &certificate.secret(desired), &pair, Some(&issued_for));
+            let former = former_end(observed, desired, certificate);
             secret.annotations_mut().extend(former.map(|end| (FORMER_END.to_owned(), end)));
             let of_go = observed.secret(&secret.name_any()).filter(|it| !it.labels.contains_key(CLUSTER_UID));
             changed |= match of_go {
@@ -175,24 +175,24 @@ impl Actor<'_> {
 
     /// Issues a certificate with the CA of the cluster. Returns the certificate of that, too.
     async fn issue(&self, template: CertificateTemplate) -> anyhow::Result<(PemPair, Vec<u8>)> {
-        let (name, now) = (self.wanted.certificate_secret(CertificateType::Ca), self.reconcile.now);
+        let (name, now) = (self.desired.certificate_secret(CertificateType::Ca), self.reconcile.now);
         let (ca, key) =
-            keys::read_ca(self.hosted.context.client(), &self.wanted.origin.namespace, &name).await?;
+            keys::read_ca(self.hosted.context.client(), &self.desired.origin.namespace, &name).await?;
         let signer = Ca::parse(&ca, key.as_deref())?;
         Ok((keys::in_background(move || signer.issue(&template, now)).await??, ca))
     }
 
     async fn write_worker_proxy(&self) -> anyhow::Result<bool> {
-        let wanted = self.wanted;
-        let routing = wanted.spec.routing().context("the cluster has neither ingress nor gateway")?;
-        let (pair, ca) = self.issue(worker_proxy::certificate(wanted)).await?;
-        let manifest = worker_proxy::manifest(wanted, &routing, &pair, &ca);
-        let issued_for = worker_proxy::issued_for(wanted, &routing, &pki::certificates_digest(&ca)?);
-        self.write_secret(secrets::worker_proxy(wanted, &pair, &manifest, &issued_for)).await
+        let desired = self.desired;
+        let routing = desired.spec.routing().context("the cluster has neither ingress nor gateway")?;
+        let (pair, ca) = self.issue(worker_proxy::certificate(desired)).await?;
+        let manifest = worker_proxy::manifest(desired, &routing, &pair, &ca);
+        let issued_for = worker_proxy::issued_for(desired, &routing, &pki::certificates_digest(&ca)?);
+        self.write_secret(secrets::worker_proxy(desired, &pair, &manifest, &issued_for)).await
     }
 
     async fn write_config(&self, name: &str) -> anyhow::Result<bool> {
-        let Self { hosted, wanted, situation, .. } = *self;
+        let Self { hosted, desired, situation, .. } = *self;
         let discovered = situation.discovered().context("the address of the API is not known")?;
         let invalid = |error| anyhow!("the spec is invalid: {}", ValidationError::join(&[error]));
         if situation.config_name(&discovered).map_err(invalid)? != name {
@@ -202,24 +202,24 @@ impl Actor<'_> {
             );
         }
         let credentials =
-            read_credentials(hosted.management.context.client(), &wanted.origin.namespace, wanted.spec)
+            read_credentials(hosted.management.context.client(), &desired.origin.namespace, desired.spec)
                 .await?
                 .map_err(|why| anyhow!(why))?;
         if Source::of(credentials.as_ref()) != self.observed.source {
             bail!("the credentials for the database have changed meanwhile");
         }
-        let mut secret = config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?;
+        let mut secret = config_secret(desired, name, &discovered, credentials.as_ref()).map_err(invalid)?;
         self.add_keyring(&mut secret).await?;
         self.reconcile.create(&secret).await
     }
 
     /// Issues the kubeconfig with the CA of the cluster, so that nothing must be read from a pod.
     async fn write_kubeconfig(&self) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, wanted, .. } = *self;
+        let Self { hosted, reconcile, desired, .. } = *self;
         let endpoint = self.situation.published().context("the address of the API is not known")?;
-        let server = kubeconfig_server(wanted, endpoint);
-        let days = u32::try_from(wanted.spec.kubeconfig_validity_days()).unwrap_or(365);
-        let cluster = &wanted.origin.name;
+        let server = kubeconfig_server(desired, endpoint);
+        let days = u32::try_from(desired.spec.kubeconfig_validity_days()).unwrap_or(365);
+        let cluster = &desired.origin.name;
         let kubeconfig = pki::ClientKubeconfig {
             cluster: format!("{cluster}-k0s"),
             user: format!("{cluster}-admin"),
@@ -227,21 +227,21 @@ impl Actor<'_> {
             proxy_url: None,
             server_name: None,
             certificate: pki::cluster_admin(
-                wanted.spec.kubeconfig_user(),
-                &wanted.spec.kubeconfig_groups(),
+                desired.spec.kubeconfig_user(),
+                &desired.spec.kubeconfig_groups(),
                 days,
             ),
         };
-        let ca = wanted.certificate_secret(CertificateType::Ca);
+        let ca = desired.certificate_secret(CertificateType::Ca);
         let (text, ca) = keys::issue_kubeconfig(hosted.context.client(), reconcile, &ca, &kubeconfig).await?;
-        let secret = secrets::kubeconfig(wanted, &text, &kubeconfig_issued_for(wanted, &server, &ca))?;
+        let secret = secrets::kubeconfig(desired, &text, &kubeconfig_issued_for(desired, &server, &ca))?;
         let in_management = reconcile.in_cluster(&hosted.management.context);
         Actor { reconcile: &in_management, ..*self }.write_secret(secret).await
     }
 
     /// A connection to the member of etcd in this pod.
     async fn connect(&self, pod: &str) -> anyhow::Result<Connection> {
-        let identity = self.hosted.etcd_identity(self.observed, self.wanted).await?;
+        let identity = self.hosted.etcd_identity(self.observed, self.desired).await?;
         let identity = identity.context("the client certificate for etcd does not exist")?;
         let target = reachable(self.observed).into_iter().find(|target| target.name == pod);
         Connection::to(target.with_context(|| format!("pod {pod} has no address"))?, &identity).await

@@ -180,11 +180,11 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         return step;
     }
     if situation.rebound_record().is_some()
-        || !owners::patches::<()>(situation.observed, &situation.wanted).is_empty()
+        || !owners::patches::<()>(situation.observed, &situation.desired).is_empty()
     {
         return Step::TakeBack;
     }
-    if unbound::next(situation.observed, &situation.wanted).is_some() {
+    if unbound::next(situation.observed, &situation.desired).is_some() {
         return Step::CorrectVolumes;
     }
     if situation.service.is_none() {
@@ -250,13 +250,13 @@ impl Step {
             Self::RestartControlPlane(_) => Disruption::Restart(Set::ControlPlane, situation.restart.1),
             Self::Surge => Disruption::Surge(situation.restart.1),
             Self::Defragment(_) => Disruption::Defragment(situation.etcd_urgency()),
-            Self::Replace(set, _) if *set == situation.wanted.names.etcd() => {
+            Self::Replace(set, _) if *set == situation.desired.names.etcd() => {
                 Disruption::Recreate(Set::Etcd, situation.etcd_urgency())
             }
             Self::Replace(..) => Disruption::Recreate(Set::ControlPlane, Urgency::Routine),
             Self::Membership(step) => situation.membership.as_ref()?.disruption(step)?,
             // An empty majority of NATS would delete the streams on a retained volume, too.
-            Self::StayDown if situation.wanted.runs_nats() => Disruption::DiscardData,
+            Self::StayDown if situation.desired.runs_nats() => Disruption::DiscardData,
             Self::StayDown => Disruption::ScaleToZero(situation.database()),
             Self::StartEmpty | Self::Recover(DataStep::DeleteClaims) => Disruption::DiscardData,
             Self::CorrectVolumes => Disruption::CorrectVolumes,
@@ -309,10 +309,10 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
     if situation.loss.is_some_and(Loss::stops_pods) {
         return Some(Step::StayDown);
     }
-    if let Some(message) = owners::awaited(observed, &situation.wanted, situation.record()) {
+    if let Some(message) = owners::awaited(observed, &situation.desired, situation.record()) {
         return Some(Step::Refuse(reconciled::WAITING_FOR_RESTORE, message));
     }
-    let former = former_claims(observed, &situation.wanted);
+    let former = former_claims(observed, &situation.desired);
     if !former.is_empty() {
         let message = format!(
             "PVCs of a deleted cluster of this name exist, and may hold the only copy of its data: {}; give \
@@ -323,10 +323,10 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
-    if let Some(message) = marks::misfit(observed, &situation.wanted) {
+    if let Some(message) = marks::misfit(observed, &situation.desired) {
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
-    let replicas = other_size_of_nats(observed, &situation.wanted)?;
+    let replicas = other_size_of_nats(observed, &situation.desired)?;
     let message = format!(
         "the existing PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster \
          again with that number of replicas"
@@ -367,14 +367,14 @@ fn restart_control_plane(situation: &Situation<'_>) -> Option<Step> {
 fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     let observed = situation.observed;
     let workload = observed.workload.as_ref()?.yes()?;
-    if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
+    if !k0s::dynamic_config_enabled(&situation.desired.flags) {
         return None;
     }
-    let (_, digest) = dynamic_config::in_force(observed, &situation.wanted);
-    let agent_port = chosen_agent_port(observed, &situation.wanted);
-    let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()), agent_port };
-    if observed.push_waits(&wanted.digest)
-        || (situation.wanted.node_ports_are_chosen() && agent_port.is_none())
+    let (_, digest) = dynamic_config::in_force(observed, &situation.desired);
+    let agent_port = chosen_agent_port(observed, &situation.desired);
+    let desired = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()), agent_port };
+    if observed.push_waits(&desired.digest)
+        || (situation.desired.node_ports_are_chosen() && agent_port.is_none())
     {
         return None;
     }
@@ -383,23 +383,23 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     // charts that it does not contain.
     let may_be_newer = |known: &DynamicConfigStatus| {
         let is_taken_back =
-            known.digest != wanted.digest && known.digest == dynamic_part(&situation.wanted).1;
-        known.workload_uid == wanted.workload_uid && !is_taken_back
+            known.digest != desired.digest && known.digest == dynamic_part(&situation.desired).1;
+        known.workload_uid == desired.workload_uid && !is_taken_back
     };
     if !observed.followed.is_current() && known.as_ref().is_some_and(may_be_newer) {
         return None;
     }
     // Only a successful attempt ends the report of a failed one, even if another manager has applied the same meanwhile.
-    (known.as_ref() != Some(&wanted) || observed.push_failure(&wanted.digest).is_some()).then_some(wanted)
+    (known.as_ref() != Some(&desired) || observed.push_failure(&desired.digest).is_some()).then_some(desired)
 }
 
 /// Rule 11. The StatefulSet is not applied during these steps, so it must be as wanted otherwise.
 fn replace(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
     let observed = situation.observed;
-    let as_wanted = move |set: &&Object<SetFact>| {
-        if set.name != situation.wanted.names.etcd() {
+    let as_desired = move |set: &&Object<SetFact>| {
+        if set.name != situation.desired.names.etcd() {
             return situation.control_plane_applied()
-                && set.fact.replicas == situation.wanted.spec.effective_replicas();
+                && set.fact.replicas == situation.desired.spec.effective_replicas();
         }
         // For a moment no pod would be created, so none may be missing.
         count(observed.etcd_pods.iter().filter(|pod| !pod.deleting).count()) >= set.fact.replicas
@@ -408,7 +408,7 @@ fn replace(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
     let grown = situation.growths.iter().filter(|growth| growth.stage() == Stage::ReplacingStatefulSet);
     grown
         .map(Growth::set)
-        .filter(as_wanted)
+        .filter(as_desired)
         .map(|set| Step::Replace(set.name.clone(), replacement::next(observed, set)))
 }
 
@@ -483,7 +483,7 @@ fn wait(situation: &Situation<'_>) -> Step {
     if let Exposure::Waiting(reason, message) = &situation.exposure {
         return wait(reason.name, message);
     }
-    let replicas = situation.wanted.spec.effective_replicas();
+    let replicas = situation.desired.spec.effective_replicas();
     if observed.ready() < replicas {
         let message = pod_problem(&observed.pods)
             .unwrap_or_else(|| format!("{} of {replicas} replicas are Ready", observed.ready()));

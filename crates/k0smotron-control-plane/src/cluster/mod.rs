@@ -42,8 +42,8 @@ use plan::action::Action;
 use rules::spec::validation;
 
 pub(crate) use model::data_record::RESTORES;
+pub use model::desired::Operator;
 pub(crate) use model::storage::Storage;
-pub use model::wanted::Operator;
 
 /// What the controller needs to know of its process.
 #[derive(Clone, Debug)]
@@ -177,7 +177,7 @@ impl Controller for Clusters {
         let (Effect::Apply(object), kube::Error::Api(status)) = (effect, error) else { return None };
         let kind = object.types.as_ref().map_or("", |types| types.kind.as_str());
         let sources =
-            validation::wanted(observed).ok().and_then(|wanted| customise::sources(&wanted, object));
+            validation::desired(observed).ok().and_then(|desired| customise::sources(&desired, object));
         let from_spec = sources.is_some()
             || ["Service", "StatefulSet", "Ingress", "NetworkPolicy", TLS_ROUTE.1].contains(&kind);
         if !trial::is_refusal(status) || !from_spec {

@@ -123,7 +123,7 @@ impl Reader<'_> {
         self.read_recovery(observed).await?;
         self.read_before(observed).await;
         before::start_without_upgrade(observed);
-        let parts: Vec<_> = validation::wanted(observed).iter().flat_map(inventory::needed).collect();
+        let parts: Vec<_> = validation::desired(observed).iter().flat_map(inventory::needed).collect();
         self.read_secrets(observed, &parts).await?;
         self.read_pending_snapshot(observed).await?;
         self.read_foreign_objects(observed, &parts).await
@@ -221,10 +221,10 @@ impl Reader<'_> {
 
     /// A PVC that a user has created may lack the labels by which PVCs are watched, and must not count as lost.
     async fn read_unwatched_claim(&self, observed: &mut Observed) -> anyhow::Result<()> {
-        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
-        let name = claims::first_with_data(&wanted);
+        let Ok(desired) = validation::desired(observed) else { return Ok(()) };
+        let name = claims::first_with_data(&desired);
         let matters =
-            loss::of(observed, &wanted) == Some(Loss::Claims) || request::target(observed).is_some();
+            loss::of(observed, &desired) == Some(Loss::Claims) || request::target(observed).is_some();
         if matters && observed.claims.iter().all(|claim| claim.name != name) {
             // Our roles allow no get of PVCs.
             let api = self.hosted.api(&observed.origin.namespace, self.hosted.claims.resource());

@@ -136,8 +136,8 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     for effects in [&mut plan.effects, &mut plan.independent] {
         effects.retain_mut(|effect| {
             let Effect::Apply(object) = effect else { return true };
-            let customised = customise::declared(&situation.wanted, object);
-            if let Some(live) = situation.service.filter(|_| situation.wanted.node_ports_are_chosen()) {
+            let customised = customise::declared(&situation.desired, object);
+            if let Some(live) = situation.service.filter(|_| situation.desired.node_ports_are_chosen()) {
                 service::keep_node_ports(object, live);
             }
             if observed.lacks(object) {
@@ -199,7 +199,7 @@ fn next_timer(situation: &Situation<'_>) -> Next {
             observed.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > observed.now),
         );
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(observed, at)));
-    if situation.blocked.is_some() && needs_kubelets(observed, &situation.wanted) {
+    if situation.blocked.is_some() && needs_kubelets(observed, &situation.desired) {
         // Updates of the nodes of the workload cluster are not watched.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
     }
@@ -240,7 +240,7 @@ fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: 
     let Some(set) = observed.sets().find(|set| set.name == name) else { return };
     declare(plan, situation, &Step::Replace(name.to_owned(), step.clone()));
     objects::leave_out(plan, name);
-    plan.effects.extend(replacement::effects(observed, &situation.wanted, set, step));
+    plan.effects.extend(replacement::effects(observed, &situation.desired, set, step));
     plan.disruptive = *step == Replace::Delete;
     match step {
         Replace::Keep(Keep::Wait(at)) => plan.next = plan.next.or_sooner(until(observed, *at)),

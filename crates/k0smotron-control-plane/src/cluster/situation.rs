@@ -16,12 +16,12 @@ use jiff::Timestamp;
 use workload::keys::KubeconfigState;
 
 use super::model::data_record::DataPhase;
+use super::model::desired::Desired;
 use super::model::endpoint::Endpoint;
 use super::model::facts::{Object, ServiceFact};
 use super::model::observed::{Observed, count};
 use super::model::record::Record;
 use super::model::routes::Port;
-use super::model::wanted::Wanted;
 use super::objects::config::Discovered;
 use super::objects::template::{INPUTS, TRUSTED_CAS, Template};
 use super::objects::{self, script};
@@ -52,7 +52,7 @@ pub struct Situation<'a> {
     /// The observation.
     pub observed: &'a Observed,
     /// The desired state.
-    pub wanted: Wanted<'a>,
+    pub desired: Desired<'a>,
     /// The Service, once it has an address.
     pub service: Option<&'a Object<ServiceFact>>,
     /// Where the API is reached.
@@ -112,13 +112,13 @@ pub struct Situation<'a> {
 impl<'a> Situation<'a> {
     /// Derives it, or returns the errors of the spec.
     pub fn of(observed: &'a Observed) -> Result<Self, Vec<ValidationError>> {
-        let wanted = validation::wanted(observed)?;
+        let desired = validation::desired(observed)?;
         let service = observed
-            .service(&wanted.service_name())
+            .service(&desired.service_name())
             .filter(|service| !service.deleting && !service.fact.cluster_ips.is_empty());
         let (exposure, exposure_timer) = match service {
             Some(service) => {
-                exposure(&wanted, service, &observed.nodes, observed.status.endpoint.as_ref(), observed.now)
+                exposure(&desired, service, &observed.nodes, observed.status.endpoint.as_ref(), observed.now)
             }
             None => (Exposure::Waiting(WAITING_FOR_ADDRESS, "the Service is being created".to_owned()), None),
         };
@@ -127,14 +127,15 @@ impl<'a> Situation<'a> {
         let secret = |name: &str| observed.secret(name).cloned();
         let needs_former_cas =
             observed.has_run() && (!observed.origin.starts_empty() || observed.sets().next().is_some());
-        let mut certificates = certificates::check(&wanted, &secret, needs_former_cas, trusted, observed.now);
+        let mut certificates =
+            certificates::check(&desired, &secret, needs_former_cas, trusted, observed.now);
         certificates.check_nats(observed);
         if request::keeps_down(observed) && !certificates.missing.is_empty() {
             // They come from the Snapshot.
             (certificates.missing, certificates.due) = (Vec::new(), Vec::new());
         }
-        let blocked = upgrade::blocked(observed, &wanted);
-        let mut growths = growth::of(observed, &wanted);
+        let blocked = upgrade::blocked(observed, &desired);
+        let mut growths = growth::of(observed, &desired);
         // A quota may have been enough for some of the volumes.
         let remounts = space::restarts(observed).chain(growths.iter().flat_map(Growth::restarts)).collect();
         growths.retain(|growth| {
@@ -142,11 +143,11 @@ impl<'a> Situation<'a> {
         });
         let mut situation = Self {
             observed,
-            loss: loss::of(observed, &wanted),
-            recovery: new_cas::next(observed, &wanted, &certificates)
-                .unwrap_or_else(|| Recovery::of(observed, &wanted)),
-            rotation: rotation::next(observed, &wanted),
-            wanted,
+            loss: loss::of(observed, &desired),
+            recovery: new_cas::next(observed, &desired, &certificates)
+                .unwrap_or_else(|| Recovery::of(observed, &desired)),
+            rotation: rotation::next(observed, &desired),
+            desired,
             service,
             exposure,
             outgoing: None,
@@ -187,7 +188,7 @@ impl<'a> Situation<'a> {
             && let Some(template) = &mut situation.template
             && (hibernation::is_stopped(observed) || (template.is_new && rollback::is_rolled_back(template)))
         {
-            script::add_hold(&situation.wanted, &mut template.body);
+            script::add_hold(&situation.desired, &mut template.body);
         }
         situation.outgoing = situation.discovered().and_then(|next| published::former(observed, &next));
         situation.check_kubeconfig();
@@ -225,8 +226,8 @@ impl<'a> Situation<'a> {
     /// What the k0s configuration needs to know of the Service, once it is known.
     pub(crate) fn discovered(&self) -> Option<Discovered<'_>> {
         let (endpoint, service) = (self.endpoint()?, self.service?);
-        let spec = self.wanted.spec;
-        let ports = if self.wanted.node_ports_are_chosen() {
+        let spec = self.desired.spec;
+        let ports = if self.desired.node_ports_are_chosen() {
             (service.fact.node_port(Port::Api)?, service.fact.node_port(Port::Konnectivity)?)
         } else {
             (spec.api_port(), spec.konnectivity_port())
@@ -256,10 +257,10 @@ impl<'a> Situation<'a> {
     /// The name of the config Secret that follows from the spec.
     pub(crate) fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
         let more = self.source().unwrap_or_default().to_owned()
-            + &correction::of(self.observed, &self.wanted).unwrap_or_default();
+            + &correction::of(self.observed, &self.desired).unwrap_or_default();
         let hash =
-            objects::config::revision(&self.wanted, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
-        Ok(self.wanted.names.config_revision(&hash))
+            objects::config::revision(&self.desired, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
+        Ok(self.desired.names.config_revision(&hash))
     }
 
     fn sooner(&mut self, timer: Option<Timestamp>) {
@@ -267,18 +268,18 @@ impl<'a> Situation<'a> {
     }
 
     fn check_kubeconfig(&mut self) {
-        let name = self.wanted.names.secret("kubeconfig");
+        let name = self.desired.names.secret("kubeconfig");
         let found = self.observed.secret(&name);
-        let ca = self.wanted.certificate_secret(CertificateType::Ca);
+        let ca = self.desired.certificate_secret(CertificateType::Ca);
         let ca = self.observed.secret(&ca).and_then(|ca| ca.fact.certificate.clone());
         let (Some(endpoint), Some(ca)) = (self.published(), ca) else { return };
         if self.certificates.distrusted || (found.is_none() && self.observed.ready() == 0) {
             return;
         }
-        let server = kubeconfig_server(&self.wanted, endpoint);
+        let server = kubeconfig_server(&self.desired, endpoint);
         let state = keys::kubeconfig(self.observed, self.certificates.digest.as_deref(), &server)
             .unwrap_or_else(|| {
-                certificates::check_kubeconfig(&self.wanted, found, &server, &ca, self.observed.now)
+                certificates::check_kubeconfig(&self.desired, found, &server, &ca, self.observed.now)
             });
         if let KubeconfigState::UpToDate(timer) = &state {
             self.sooner(*timer);
@@ -287,11 +288,11 @@ impl<'a> Situation<'a> {
     }
 
     fn derive_membership(&mut self) {
-        if !self.wanted.runs_etcd() {
+        if !self.desired.runs_etcd() {
             return;
         }
-        let membership = Membership::of(self.observed, &self.wanted);
-        self.sooner(membership.shrinks_at(self.observed, &self.wanted));
+        let membership = Membership::of(self.observed, &self.desired);
+        self.sooner(membership.shrinks_at(self.observed, &self.desired));
         self.sooner(membership.timer());
         self.member_step = match membership.next() {
             MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.observed, &pod)

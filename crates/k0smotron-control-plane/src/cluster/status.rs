@@ -45,7 +45,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     status.restore = recovery::add(situation, &mut conditions).map(Box::new);
     status.health = health::add(situation, &mut conditions);
     status.upgrade_blocked_by =
-        situation.blocked.as_ref().and_then(|_| upgrade::blocked_by(observed, &situation.wanted));
+        situation.blocked.as_ref().and_then(|_| upgrade::blocked_by(observed, &situation.desired));
     status.observed_generation = observed.generation;
     status.updated_replicas = Some(situation.updated_replicas());
     // Pods that have the template of this spec run its version, even if admission has left no tag in that template.
@@ -55,7 +55,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
             .version
             .as_ref()
             .filter(|_| situation.is_rolled_out())
-            .map(|_| situation.wanted.version.to_string())
+            .map(|_| situation.desired.version.to_string())
     };
     status.version =
         ready_versions(observed).min().map(|version| version.to_string()).or(status.version).or_else(asked);
@@ -122,7 +122,7 @@ fn with_counts(observed: &Observed) -> HostedClusterStatus {
 /// It may have written data that the lowest one cannot read, so it is remembered when its pods are gone (H-27).
 fn highest_version(situation: &Situation<'_>, lowest: Option<&str>) -> Option<String> {
     let observed = situation.observed;
-    let is_history = situation.is_rolled_out() || upgrade::starts_over(observed, &situation.wanted);
+    let is_history = situation.is_rolled_out() || upgrade::starts_over(observed, &situation.desired);
     let known = observed.status.highest_version.as_ref().filter(|_| !is_history);
     let highest = ready_versions(observed).chain(known.and_then(|text| text.parse().ok())).max()?.to_string();
     (Some(&*highest) != lowest).then_some(highest)
@@ -170,7 +170,7 @@ fn volume_resize(situation: &Situation<'_>, step: &Step) -> Option<VolumeResizeS
 
 fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
     let observed = situation.observed;
-    let secrets = inventory::needed(&situation.wanted).filter(|item| item.kind == Kind::Secret);
+    let secrets = inventory::needed(&situation.desired).filter(|item| item.kind == Kind::Secret);
     let mut names: Vec<_> = secrets.map(|item| (item.name, item.part == Part::Ca)).collect();
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {
@@ -182,7 +182,7 @@ fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
 
 fn dynamic_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     let known = situation.observed.known_config();
-    if known.is_some() || k0s::dynamic_config_enabled(&situation.wanted.flags) {
+    if known.is_some() || k0s::dynamic_config_enabled(&situation.desired.flags) {
         return known;
     }
     // Without dynamic configuration the field tells only which workload cluster it is.

@@ -119,14 +119,14 @@ fn versions(observed: &Observed, hosted: Option<&HostedClusterStatus>) -> Vec<Ve
     };
     let replicas = hosted.replicas.unwrap_or(0);
     let updated = hosted.updated_replicas.unwrap_or(0).min(replicas);
-    let wanted = observed.spec.version.as_deref().filter(|version| !version.is_empty());
-    let lowest = in_notation(lowest, wanted.unwrap_or(lowest));
-    match wanted {
+    let desired = observed.spec.version.as_deref().filter(|version| !version.is_empty());
+    let lowest = in_notation(lowest, desired.unwrap_or(lowest));
+    match desired {
         // If all replicas count as updated although a lower version runs, they were counted before the spec was
         // changed.
-        Some(wanted) if wanted != lowest && updated > 0 && updated < replicas => vec![
+        Some(desired) if desired != lowest && updated > 0 && updated < replicas => vec![
             VersionCount { version: lowest, replicas: replicas - updated },
-            VersionCount { version: wanted.to_owned(), replicas: updated },
+            VersionCount { version: desired.to_owned(), replicas: updated },
         ],
         _ => vec![VersionCount { version: lowest, replicas }],
     }

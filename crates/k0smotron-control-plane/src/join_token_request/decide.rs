@@ -209,8 +209,8 @@ fn refusal(observed: &Observed) -> Option<Refusal> {
 /// Whether the text in the Secret is the one that we wrote, and names the current server and CA. While these are
 /// unknown, the text stays as it is.
 fn is_current(observed: &Observed, secret: &TokenSecretFacts) -> bool {
-    let wanted = secret.text.as_deref().and_then(|text| observed.inputs(text));
-    wanted.is_none_or(|wanted| secret.inputs.as_ref() == Some(&wanted))
+    let desired = secret.text.as_deref().and_then(|text| observed.inputs(text));
+    desired.is_none_or(|desired| secret.inputs.as_ref() == Some(&desired))
 }
 
 /// Records a new id. The expiry stays what it was, because a Cluster that was deleted and created again is no reason

@@ -168,7 +168,7 @@ async fn serves(world: &World, host: &str) -> Result<bool> {
     let status = control_planes(world).get("cp").await?.status.unwrap_or_default();
     let initialized = status.initialization.is_some_and(|done| done.control_plane_initialized == Some(true));
     let available = status.conditions.iter().any(|one| one.type_ == "Available" && one.status == "True");
-    let wanted = ApiEndpoint { host: host.to_owned(), port: 30443 };
+    let desired = ApiEndpoint { host: host.to_owned(), port: 30443 };
     let cluster: Cluster = Api::namespaced(world.admin.clone(), world.namespace()).get("one").await?;
     let infrastructure = world.api::<RemoteCluster>().get("infra").await?;
     let provisioned = infrastructure.status.and_then(|status| status.initialization?.provisioned);
@@ -180,9 +180,9 @@ async fn serves(world: &World, host: &str) -> Result<bool> {
     Ok(initialized
         && available
         && provisioned == Some(true)
-        && cluster.endpoint() == Some(&wanted)
-        && endpoint == Some((wanted.host.clone(), wanted.port))
-        && kubeconfig.is_some_and(|text| text.contains(&format!("https://{wanted}"))))
+        && cluster.endpoint() == Some(&desired)
+        && endpoint == Some((desired.host.clone(), desired.port))
+        && kubeconfig.is_some_and(|text| text.contains(&format!("https://{desired}"))))
 }
 
 /// There are so many replicas, all of them Ready, up to date and of this version.

@@ -221,10 +221,10 @@ impl Run {
     pub async fn reaches(
         &mut self,
         checkpoint: &'static str,
-        wanted: impl Fn(&HostedCluster) -> bool,
+        desired: impl Fn(&HostedCluster) -> bool,
     ) -> Result<()> {
         self.until(checkpoint, async |world| {
-            Ok(world.clusters().get_opt("one").await?.is_some_and(|one| wanted(&one)))
+            Ok(world.clusters().get_opt("one").await?.is_some_and(|one| desired(&one)))
         })
         .await?;
         self.settles(checkpoint).await
@@ -234,11 +234,11 @@ impl Run {
     pub async fn settles(&mut self, checkpoint: &'static str) -> Result<()> {
         self.quiet().await?;
         let mut now = snapshot(&self.world).await?;
-        if let Some((name, wanted)) = self.reference().await? {
+        if let Some((name, desired)) = self.reference().await? {
             ensure!(name == checkpoint, "checkpoint {checkpoint} instead of {name}");
             let start = Instant::now();
-            while now != wanted {
-                ensure!(start.elapsed() < PATIENCE / 4, "{checkpoint}:\n{}", difference(&wanted, &now));
+            while now != desired {
+                ensure!(start.elapsed() < PATIENCE / 4, "{checkpoint}:\n{}", difference(&desired, &now));
                 self.tick().await?;
                 now = snapshot(&self.world).await?;
             }

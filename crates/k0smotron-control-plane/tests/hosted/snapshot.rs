@@ -57,7 +57,7 @@ pub async fn snapshot(world: &World) -> Result<Snapshot> {
 }
 
 /// The objects that only one of them has, and the parts that differ of those that both have.
-pub fn difference(wanted: &Snapshot, is: &Snapshot) -> String {
+pub fn difference(desired: &Snapshot, is: &Snapshot) -> String {
     let name = |line: &str| line.splitn(3, SEPARATOR).take(2).collect::<Vec<_>>().join(SEPARATOR);
     let only = |line: &String, others: &Snapshot| {
         let same: Vec<_> = others.iter().filter(|other| name(other) == name(line)).collect();
@@ -65,8 +65,8 @@ pub fn difference(wanted: &Snapshot, is: &Snapshot) -> String {
         let parts: Vec<_> = line.split(SEPARATOR).filter(differs).collect();
         format!("{}: {}\n", name(line), parts.join(SEPARATOR))
     };
-    let missing = wanted.difference(is).map(|line| format!("- {}", only(line, is)));
-    missing.chain(is.difference(wanted).map(|line| format!("+ {}", only(line, wanted)))).collect()
+    let missing = desired.difference(is).map(|line| format!("- {}", only(line, is)));
+    missing.chain(is.difference(desired).map(|line| format!("+ {}", only(line, desired)))).collect()
 }
 
 fn line(group: &str, kind: &str, object: &DynamicObject) -> String {

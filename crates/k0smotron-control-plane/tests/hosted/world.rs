@@ -157,12 +157,12 @@ impl World {
         &self,
         name: &str,
         what: &str,
-        wanted: impl Fn(&HostedCluster) -> bool,
+        desired: impl Fn(&HostedCluster) -> bool,
     ) -> Result<HostedCluster> {
         let start = Instant::now();
         loop {
             let found = self.clusters().get(name).await?;
-            if wanted(&found) {
+            if desired(&found) {
                 return Ok(found);
             }
             if start.elapsed() > PATIENCE {

@@ -207,7 +207,7 @@ fn get(bed: &Bed, name: &str) -> Result<Value> {
     Ok(if text.trim().is_empty() { Value::Null } else { serde_json::from_str(&text)? })
 }
 
-async fn until(bed: &Bed, name: &str, wanted: impl Fn(&Value) -> bool) -> Result<()> {
-    let result = eventually(name, || async { Ok(wanted(&get(bed, name)?)) }).await;
+async fn until(bed: &Bed, name: &str, desired: impl Fn(&Value) -> bool) -> Result<()> {
+    let result = eventually(name, || async { Ok(desired(&get(bed, name)?)) }).await;
     result.with_context(|| format!("{:#}", get(bed, name).unwrap_or_default()))
 }

@@ -181,13 +181,13 @@ async fn pod_becomes_ready(bed: &Bed) -> Result<()> {
 }
 
 /// The object `shop` of a resource, once it is as wanted.
-async fn until(bed: &Bed, resource: &str, wanted: impl Fn(&Value) -> bool) -> Result<Value> {
+async fn until(bed: &Bed, resource: &str, desired: impl Fn(&Value) -> bool) -> Result<Value> {
     let (plural, group) = resource.split_once('.').context("no group")?;
     let api = bed.api(&format!("{group}/v1beta2"), "", plural, "default");
     let observed = std::cell::RefCell::new(Value::Null);
     let found = eventually(resource, || async {
         observed.replace(api.get("shop").await?.data);
-        Ok(wanted(&observed.borrow()))
+        Ok(desired(&observed.borrow()))
     });
     found.await.with_context(|| observed.borrow().to_string())?;
     Ok(observed.take())

@@ -141,10 +141,10 @@ impl<C: Controller> Driver<C> {
         has_settled: bool,
         writer: &Writer,
     ) -> Result<Option<Next>, Failure> {
-        let wanted = if has_settled { used.clone() } else { used | &records.own() };
-        let Some(patch) = records.own_patch(&wanted) else {
+        let desired = if has_settled { used.clone() } else { used | &records.own() };
+        let Some(patch) = records.own_patch(&desired) else {
             let has_owner = cluster_api::cluster_owner(kube::Resource::meta(&entry.fact)).is_some();
-            let Some((cluster, patch)) = records.copy_patch(&wanted, has_owner).filter(|_| C::REPORTS_PAUSE)
+            let Some((cluster, patch)) = records.copy_patch(&desired, has_owner).filter(|_| C::REPORTS_PAUSE)
             else {
                 return Ok(None);
             };

@@ -39,14 +39,14 @@ pub(super) struct Place {
 }
 
 impl Place {
-    fn patch(&self, key: &str, wanted: &Names<'_>) -> Option<Value> {
+    fn patch(&self, key: &str, desired: &Names<'_>) -> Option<Value> {
         let before: Names = names(self.annotations.get(key)).collect();
-        let mut annotations = json!({ key: (!wanted.is_empty()).then(|| list(wanted)) });
-        if !wanted.is_subset(&before) {
+        let mut annotations = json!({ key: (!desired.is_empty()).then(|| list(desired)) });
+        if !desired.is_subset(&before) {
             // What was given up during one rollback must not stay so for the next.
             annotations[GIVE_UP] = Value::Null;
         }
-        (before != *wanted).then(|| json!({"metadata": {"annotations": annotations}}))
+        (before != *desired).then(|| json!({"metadata": {"annotations": annotations}}))
     }
 }
 
@@ -109,13 +109,13 @@ impl Records {
     }
 
     /// The merge patch that corrects the object's own record.
-    pub(super) fn own_patch(&self, wanted: &Names<'_>) -> Option<Value> {
-        self.own.patch(RECORD, wanted)
+    pub(super) fn own_patch(&self, desired: &Names<'_>) -> Option<Value> {
+        self.own.patch(RECORD, desired)
     }
 
     /// The Cluster of Cluster API with the patch that corrects its copy, if the object is its control plane. The other
     /// providers may not write a Cluster, and the many Snapshots of one would need a copy each.
-    pub(super) fn copy_patch(&self, wanted: &Names<'_>, has_owner: bool) -> Option<(&ObjectId, Value)> {
+    pub(super) fn copy_patch(&self, desired: &Names<'_>, has_owner: bool) -> Option<(&ObjectId, Value)> {
         let cluster = self.clusters.first().filter(|it| it.id.resource.group == cluster_api::GROUP)?;
         let ObjectId { resource, name, .. } = &self.own.id;
         let is_control_plane = match &*resource.group {
@@ -123,7 +123,7 @@ impl Records {
             group => group == "controlplane.cluster.x-k8s.io" && has_owner,
         };
         let key = format!("{RECORD}.{}", resource.kind.to_lowercase());
-        Some((&cluster.id, cluster.patch(&key, wanted).filter(|_| is_control_plane)?))
+        Some((&cluster.id, cluster.patch(&key, desired).filter(|_| is_control_plane)?))
     }
 }
 

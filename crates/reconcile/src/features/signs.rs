@@ -11,22 +11,22 @@ use serde_json::Value;
 
 pub(super) fn uses(object: &Value, feature: &str) -> bool {
     feature.split('+').all(|sign| {
-        let (place, wanted) = sign.split_once('=').map_or((sign, None), |(place, it)| (place, Some(it)));
+        let (place, desired) = sign.split_once('=').map_or((sign, None), |(place, it)| (place, Some(it)));
         if place.contains('/') {
-            ["annotations", "labels"].iter().any(|map| has(object, &["metadata", map, place], wanted))
+            ["annotations", "labels"].iter().any(|map| has(object, &["metadata", map, place], desired))
         } else {
-            has(object, &place.split('.').collect::<Vec<_>>(), wanted)
+            has(object, &place.split('.').collect::<Vec<_>>(), desired)
         }
     })
 }
 
-fn has(node: &Value, path: &[&str], wanted: Option<&str>) -> bool {
+fn has(node: &Value, path: &[&str], desired: Option<&str>) -> bool {
     match (node, path) {
         (Value::Null, _) => false,
-        (Value::Array(items), _) => items.iter().any(|item| has(item, path, wanted)),
-        (_, []) => wanted.is_none_or(|wanted| node == wanted),
-        (Value::Object(map), ["*", rest @ ..]) => map.values().any(|value| has(value, rest, wanted)),
-        (_, [key, rest @ ..]) => has(&node[key], rest, wanted),
+        (Value::Array(items), _) => items.iter().any(|item| has(item, path, desired)),
+        (_, []) => desired.is_none_or(|desired| node == desired),
+        (Value::Object(map), ["*", rest @ ..]) => map.values().any(|value| has(value, rest, desired)),
+        (_, [key, rest @ ..]) => has(&node[key], rest, desired),
     }
 }
 

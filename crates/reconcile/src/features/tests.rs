@@ -26,10 +26,10 @@ fn control_plane(own: &[(&str, &str)], of_cluster: &[(&str, &str)]) -> Records {
 }
 
 /// The kind and the annotations.
-fn next_write(records: &Records, wanted: &[&str]) -> Value {
-    let wanted = wanted.iter().copied().collect();
-    let own = records.own_patch(&wanted).map(|patch| (&records.own.id, patch));
-    let write = own.or_else(|| records.copy_patch(&wanted, true));
+fn next_write(records: &Records, desired: &[&str]) -> Value {
+    let desired = desired.iter().copied().collect();
+    let own = records.own_patch(&desired).map(|patch| (&records.own.id, patch));
+    let write = own.or_else(|| records.copy_patch(&desired, true));
     json!(write.map(|(id, patch)| json!([id.resource.kind, patch["metadata"]["annotations"]])))
 }
 

@@ -129,7 +129,7 @@ impl Candidate {
     }
 
     /// The Lease with this process as its holder.
-    pub(super) fn wanted(&self, now: MicroTime) -> Lease {
+    pub(super) fn desired(&self, now: MicroTime) -> Lease {
         let mut lease = self.lease.clone().unwrap_or_default();
         lease.metadata.name = Some(self.options.name.clone());
         lease.metadata.namespace = Some(self.options.namespace.clone());

@@ -112,8 +112,8 @@ async fn killed_after_each_nth_write_it_ends_in_the_same_objects() -> Result<()>
                 );
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
-            let wanted: Vec<String> = (0..copies).map(|c| format!("t-{c}")).collect();
-            assert_eq!(world.names(&namespace).await?, wanted, "cut after {n} writes");
+            let desired: Vec<String> = (0..copies).map(|c| format!("t-{c}")).collect();
+            assert_eq!(world.names(&namespace).await?, desired, "cut after {n} writes");
         }
         world.toys(&namespace).delete("t", &DeleteParams::default()).await?;
         eventually(|| async { Ok(world.toys(&namespace).get_opt("t").await?.is_none()) }).await?;
@@ -198,7 +198,7 @@ async fn of_many_objects_the_first_is_finished_before_the_last_is_begun() -> Res
     .await?;
     let writes: Vec<String> =
         faults.writes().iter().map(|write| format!("{} {}", write.full_resource(), write.name)).collect();
-    let first = |wanted: &str| writes.iter().position(|write| write.starts_with(wanted));
+    let first = |desired: &str| writes.iter().position(|write| write.starts_with(desired));
     let (finished, begun) =
         (first("toys/status "), (10..40).filter_map(|n| first(&format!("toys t{n}"))).max());
     assert!(finished.is_some() && finished < begun, "{writes:?}");

@@ -187,9 +187,9 @@ async fn controllers_that_apply_parts_of_one_object_never_take_fields_from_each_
                 (First::FIELD, First::FIELD_MANAGER),
                 (Second::FIELD, Second::FIELD_MANAGER),
             ] {
-                let wanted = toy.annotations().get(field);
-                let own: Vec<String> = wanted.iter().map(|_| field.to_owned()).collect();
-                if data.get(field) != wanted || owned.get(manager.name()).cloned().unwrap_or_default() != own
+                let desired = toy.annotations().get(field);
+                let own: Vec<String> = desired.iter().map(|_| field.to_owned()).collect();
+                if data.get(field) != desired || owned.get(manager.name()).cloned().unwrap_or_default() != own
                 {
                     return Ok(false);
                 }

@@ -119,18 +119,18 @@ const RECONCILED: Reason = Reason::new("Reconciled", "Nothing has failed.", "The
 
 fn plan(observed: &Observed) -> Plan<ToyStatus> {
     let Observed { toy, copies } = observed;
-    let (mut effects, wanted) = match decide(observed) {
+    let (mut effects, desired) = match decide(observed) {
         Step::RemoveFinalizer => (vec![Effect::RemoveFinalizer], 0),
         Step::DeleteCopies => (Vec::new(), 0),
         Step::Scale => (vec![Effect::AddFinalizer], toy.spec.copies),
     };
-    let names: Vec<_> = (0..wanted).map(|n| format!("{}-{n}", toy.name_any())).collect();
+    let names: Vec<_> = (0..desired).map(|n| format!("{}-{n}", toy.name_any())).collect();
     effects.extend(names.iter().map(|name| Effect::apply(config_map(toy, name))));
     let surplus = copies.iter().filter(|(name, _)| !names.contains(name));
     let what = |name: &str| ObjectId::of::<ConfigMap>(&toy.namespace().unwrap_or_default(), name);
     effects.extend(surplus.map(|(name, uid)| Effect::Delete { what: what(name), uid: uid.clone() }));
 
-    let (all, message) = (copies.len() == wanted, format!("{} of {wanted} ConfigMaps exist", copies.len()));
+    let (all, message) = (copies.len() == desired, format!("{} of {desired} ConfigMaps exist", copies.len()));
     let ready = Condition::new("Ready", all, if all { READY } else { SCALING }, message);
     Plan {
         effects,

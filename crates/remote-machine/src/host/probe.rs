@@ -56,7 +56,7 @@ pub async fn probe(access: &Access, expected: &Expected) -> Result<Probed, Failu
         (None, _) => Err(refused(format!(
             "{path} is missing or cannot be read; let k0s join its cluster first, and set spec.useSudo unless spec.user is root"
         ))),
-        (Some(is), Some((secret, wanted))) if is != wanted => Err(refused(format!(
+        (Some(is), Some((secret, desired))) if is != desired => Err(refused(format!(
             "{path} has another CA than Secret {secret}; correct that Secret, or spec.address if the host belongs \
              to another cluster"
         ))),

@@ -128,27 +128,27 @@ impl Jobs {
     /// Waits for the end of a Job. It stays for its log, unless it could still start or run while nobody watches.
     async fn wait(
         &self,
-        wanted: &Job,
+        desired: &Job,
         uid: &str,
         is_refused: bool,
     ) -> anyhow::Result<Result<String, Failure>> {
         let of_job = format!("batch.kubernetes.io/controller-uid={uid}");
         let pods = watcher(self.api::<Pod>(), watcher::Config::default().labels(&of_job));
         let mut changes =
-            stream::select(self.changes(wanted), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
+            stream::select(self.changes(desired), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
         let mut idle_since = reconcile::clock::now();
         let patience = if is_refused { FIRST_ATTEMPT } else { LOOK_AGAIN };
         let result = loop {
             // Either a change or the time is a reason to look.
             let _ = tokio::time::timeout(patience, changes.next()).await;
-            let Some(mut job) = self.find(wanted, uid).await? else {
+            let Some(mut job) = self.find(desired, uid).await? else {
                 break Err(outcome::failure(
-                    wanted,
+                    desired,
                     "was deleted before its result was read; the next one continues its work",
                 ));
             };
             // Admission may have added containers to its template.
-            job.spec.clone_from(&wanted.spec);
+            job.spec.clone_from(&desired.spec);
             let mut pods = self.api::<Pod>().list(&ListParams::default().labels(&of_job)).await?.items;
             pods.sort_by_key(|pod| Reverse(pod.creation_timestamp().map(|time| time.0)));
             if outcome::end(&job).is_some() {
@@ -173,7 +173,7 @@ impl Jobs {
                 }
             }
         };
-        self.delete_secret(&wanted.name_any()).await?;
+        self.delete_secret(&desired.name_any()).await?;
         Ok(result)
     }
 

@@ -29,7 +29,7 @@ const LABELS: [(&str, &str); 2] = [("app", "k0smotron"), ("app.kubernetes.io/com
 /// The script of the pod, which takes `batch.sh` from its own directory to the host.
 pub fn entrypoint(remote: &RemoteMachine, how: &ProvisionJob, termination_log: &str) -> String {
     let spec = &remote.spec;
-    let address = spec.wanted_address().unwrap_or_default().trim_matches(['[', ']']);
+    let address = spec.desired_address().unwrap_or_default().trim_matches(['[', ']']);
     // An empty user and port 0 leave the choice to the configuration of the client.
     let user =
         if spec.user.as_deref() == Some("") { String::new() } else { format!("{}@", spec.effective_user()) };

@@ -52,7 +52,7 @@ async fn keys(
 
 fn direct(spec: &RemoteMachineSpec) -> Target {
     Target {
-        address: spec.wanted_address().unwrap_or_default().trim_matches(['[', ']']).to_owned(),
+        address: spec.desired_address().unwrap_or_default().trim_matches(['[', ']']).to_owned(),
         port: spec.effective_port(),
         user: spec.effective_user().to_owned(),
         connect: spec.deadlines().connect,

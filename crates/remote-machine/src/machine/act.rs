@@ -169,7 +169,7 @@ pub(super) fn start<F>(
 ) where
     F: Future<Output = Result<State, Failure>> + Send + 'static,
 {
-    tracing::info!(?work, address = observed.remote.spec.wanted_address(), "work on the host begins");
+    tracing::info!(?work, address = observed.remote.spec.desired_address(), "work on the host begins");
     let run = observed.run().filter(|_| work == Work::Provision);
     controller.tasks.start(&reconcile.key, observed.uid(), work, &observed.input_digest(), run, what);
 }

@@ -47,7 +47,7 @@ pub(super) fn found(observed: &Observed) -> Vec<MachineAddress> {
             all.push(address);
         }
     };
-    if let Some(address) = observed.remote.spec.wanted_address() {
+    if let Some(address) = observed.remote.spec.desired_address() {
         add(MachineAddressType::ExternalIp, address);
         match address.trim_matches(['[', ']']).parse::<IpAddr>() {
             Err(_) => add(MachineAddressType::ExternalDns, address),

@@ -45,7 +45,7 @@ pub enum Adoption {
 }
 
 /// A kubeconfig in place of bootstrap data is how manifests for the Go implementation ask for it.
-pub(super) fn is_wanted(observed: &Observed) -> bool {
+pub(super) fn is_desired(observed: &Observed) -> bool {
     let names_kubeconfig = observed.machine.as_ref().is_some_and(|machine| {
         let kubeconfig = machine.labels.get(LABEL_CLUSTER_NAME).map(|it| kubeconfig_secret(it));
         machine.config_kind.is_none() && kubeconfig.is_some() && machine.data_secret == kubeconfig
@@ -82,13 +82,13 @@ pub(super) fn decide(observed: &Observed, machine: &MachineFacts) -> Step {
         return Step::Refuse(failure);
     }
     let (spec, recorded) = (&observed.remote.spec, observed.annotation(INSTALLATION));
-    if spec.wanted_address().is_none()
+    if spec.desired_address().is_none()
         && let Some((address, port)) = machine.provider_id.as_deref().and_then(endpoint)
     {
         return Step::Adoption(Adoption::SetAddress(address.to_owned(), port));
     }
     let has_login = spec.ssh_key_secret().is_some() && spec.provision_job.is_none();
-    let missing = missing_access(observed).filter(|_| has_login || spec.wanted_address().is_none());
+    let missing = missing_access(observed).filter(|_| has_login || spec.desired_address().is_none());
     let found = match missing.or_else(|| namesakes::refusal(observed)) {
         Some(failure) => Err(Step::Refuse(failure)),
         None if has_login => inspect(observed).map(|found| json!(found.k0s).to_string()),
@@ -139,7 +139,7 @@ fn is_accepted(observed: &Observed, machine: &MachineFacts) -> bool {
 
 /// Whether it has told the control plane what it has found. Its status then stays while the host is inspected again.
 pub(super) fn is_reported(observed: &Observed) -> bool {
-    is_wanted(observed) && observed.annotation(INSTALLATION).is_some()
+    is_desired(observed) && observed.annotation(INSTALLATION).is_some()
 }
 
 /// Whether it was adopted without a way to its host, and still has none.
@@ -195,7 +195,7 @@ pub(super) async fn cluster_ca(
     client: &kube::Client,
     observed: &Observed,
 ) -> anyhow::Result<Option<(String, String)>> {
-    let worker = observed.machine.as_ref().filter(|it| is_wanted(observed) && role(it) == Role::Worker);
+    let worker = observed.machine.as_ref().filter(|it| is_desired(observed) && role(it) == Role::Worker);
     let Some(cluster) = worker.and_then(|it| it.labels.get(LABEL_CLUSTER_NAME)) else { return Ok(None) };
     let name = ca_secret(cluster, "ca");
     let secret =

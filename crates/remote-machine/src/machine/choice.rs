@@ -60,7 +60,7 @@ fn domains_of_fellow_controllers<'a>(
     let fellows = remotes.iter().copied().filter(|other| {
         is_controller(remote)
             && is_controller(other)
-            && other.spec.wanted_address().is_some()
+            && other.spec.desired_address().is_some()
             && cluster_name_label(&other.metadata) == cluster_name_label(&remote.metadata)
     });
     fellows.map(|other| other.status.as_ref()?.failure_domain.as_deref()).collect()
@@ -84,10 +84,10 @@ fn rivals<'a>(
 
 /// The warning for a host outside the Machine's failure domain.
 pub(super) fn other_domain(observed: &Observed, host: &PooledRemoteMachine) -> Option<Event> {
-    let wanted = observed.machine.as_ref()?.failure_domain.as_ref();
-    let wanted = wanted.filter(|_| wanted != host.spec.failure_domain.as_ref())?;
+    let desired = observed.machine.as_ref()?.failure_domain.as_ref();
+    let desired = desired.filter(|_| desired != host.spec.failure_domain.as_ref())?;
     let message = format!(
-        "pool {} has no usable free host in failure domain {wanted:?}, so host {} is taken; to move the Machine there, \
+        "pool {} has no usable free host in failure domain {desired:?}, so host {} is taken; to move the Machine there, \
          add or free such a host and delete the Machine",
         host.spec.pool,
         host.name_any()

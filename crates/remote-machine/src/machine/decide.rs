@@ -193,7 +193,7 @@ fn bootstrap(observed: &Observed) -> Step {
         let message = ValidationError::join(&observed.errors);
         return Step::Refuse(Failure::new(Reason::UnsupportedField, message));
     }
-    if adoption::is_wanted(observed) {
+    if adoption::is_desired(observed) {
         return adoption::decide(observed, machine);
     }
     if machine.data_secret.is_none() {
@@ -269,7 +269,7 @@ pub(super) fn before_login(observed: &Observed) -> Option<Step> {
 
 /// What is missing for a connection to the host.
 pub(super) fn missing_access(observed: &Observed) -> Option<Failure> {
-    if observed.remote.spec.wanted_address().is_none() {
+    if observed.remote.spec.desired_address().is_none() {
         return Some(Failure::new(
             Reason::MissingFields,
             "spec.address is not set; give the IP address or DNS name of the host",

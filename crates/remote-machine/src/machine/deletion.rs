@@ -229,7 +229,7 @@ fn give_up(failure: &Failure) -> Step {
 pub(super) fn left_to_pool(observed: &Observed, host: &PooledRemoteMachine) -> Option<Pending> {
     let spec = &observed.remote.spec;
     let State::Failed { failure, .. } = &observed.task.as_ref()?.state else { return None };
-    let is_wanted =
+    let is_desired =
         spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort && !observed.requested(SKIP_CLEAN_UP);
     let is_possible = spec.provision_job.is_none()
         && observed.annotation(crate::names::HOST_OWNER).is_some()
@@ -239,7 +239,7 @@ pub(super) fn left_to_pool(observed: &Observed, host: &PooledRemoteMachine) -> O
         !it.of_control_plane
             || it.annotations.get(api::records::JOINED_AT).is_some_and(|it| it == api::records::LEFT)
     });
-    (is_wanted && is_possible && is_dispensable && is_silence(failure))
+    (is_desired && is_possible && is_dispensable && is_silence(failure))
         .then(|| Pending::from(super::act::clean_up_job(observed)))
 }
 

@@ -89,21 +89,21 @@ pub(super) fn id(remote: &RemoteMachine) -> ObjectId {
 /// another value, that one stays. `None`: there is nothing to copy, and nothing that was copied before.
 pub(super) fn copied_metadata(remote: &RemoteMachine, machine: &MachineFacts) -> Option<DynamicObject> {
     let (labels, annotations) = (of_users(remote.labels()), of_users(remote.annotations()));
-    let lacks = |wanted: &BTreeMap<String, String>, has: &BTreeMap<String, String>| {
-        wanted.keys().any(|key| !has.contains_key(key))
+    let lacks = |desired: &BTreeMap<String, String>, has: &BTreeMap<String, String>| {
+        desired.keys().any(|key| !has.contains_key(key))
     };
     if !machine.ours && !lacks(&labels, &machine.labels) && !lacks(&annotations, &machine.annotations) {
         return None;
     }
     // An entry with the same value was copied before, or is the same anyway.
-    let wanted = |mut wanted: BTreeMap<String, String>, has: &BTreeMap<String, String>| {
-        wanted.retain(|key, value| has.get(key).is_none_or(|old| old == value));
-        (!wanted.is_empty()).then_some(wanted)
+    let desired = |mut desired: BTreeMap<String, String>, has: &BTreeMap<String, String>| {
+        desired.retain(|key, value| has.get(key).is_none_or(|old| old == value));
+        (!desired.is_empty()).then_some(desired)
     };
     let what = ObjectId::of::<cluster_api::Machine>(&remote.namespace().unwrap_or_default(), &machine.name);
     let mut part = part_of(&what, &machine.uid, json!({}));
-    part.metadata.labels = wanted(labels, &machine.labels);
-    part.metadata.annotations = wanted(annotations, &machine.annotations);
+    part.metadata.labels = desired(labels, &machine.labels);
+    part.metadata.annotations = desired(annotations, &machine.annotations);
     Some(part)
 }
 
@@ -123,7 +123,7 @@ fn is_reserved(key: &str) -> bool {
 
 /// `remote-machine://<address>:<port>`, with brackets around an IPv6 address.
 pub(super) fn provider_id(remote: &RemoteMachine) -> String {
-    let address = remote.spec.wanted_address().unwrap_or_default();
+    let address = remote.spec.desired_address().unwrap_or_default();
     let port = remote.spec.effective_port();
     if address.contains(':') && !address.starts_with('[') {
         format!("remote-machine://[{address}]:{port}")

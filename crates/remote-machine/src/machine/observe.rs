@@ -239,7 +239,7 @@ fn same_host(controller: &RemoteMachines, observed: &Observed) -> Option<String>
 
 async fn input(controller: &RemoteMachines, observed: &Observed) -> anyhow::Result<Input> {
     let [key, host_keys] = controller.key_digests(&observed.remote).await?;
-    let data = if observed.deleting() || super::adoption::is_wanted(observed) {
+    let data = if observed.deleting() || super::adoption::is_desired(observed) {
         None
     } else {
         controller.payload(observed).await?
@@ -376,7 +376,7 @@ impl Observed {
         !self.provisioned()
             && !running
             && !waiting
-            && (has_data || super::adoption::is_wanted(self))
+            && (has_data || super::adoption::is_desired(self))
             && self.has_finalizer()
     }
 

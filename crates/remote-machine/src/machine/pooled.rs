@@ -51,7 +51,7 @@ impl PoolFacts {
         let inventory = Inventory::new(hosts, remotes);
         let fellows = namesakes::in_cluster(remote, remotes);
         let (mut free, mut states) = (Vec::new(), Vec::new());
-        for &host in hosts.iter().filter(|host| remote.spec.wanted_pool() == Some(&host.spec.pool)) {
+        for &host in hosts.iter().filter(|host| remote.spec.desired_pool() == Some(&host.spec.pool)) {
             let mut state = inventory.state(host);
             if state == HostState::Free
                 && let Some(endpoint) = Endpoint::of_host(host)
@@ -95,13 +95,13 @@ pub(super) fn is_own(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool
 }
 
 pub(super) fn uses_pool(remote: &RemoteMachine) -> bool {
-    remote.spec.wanted_pool().is_some() || is_bound(remote)
+    remote.spec.desired_pool().is_some() || is_bound(remote)
 }
 
 /// One that has ever had a host never gets another.
 pub(super) fn needs_host(remote: &RemoteMachine) -> bool {
-    remote.spec.wanted_pool().is_some()
-        && remote.spec.wanted_address().is_none()
+    remote.spec.desired_pool().is_some()
+        && remote.spec.desired_address().is_none()
         && !is_bound(remote)
         && !remote.annotations().contains_key(CLEAN_UP)
         && remote.metadata.deletion_timestamp.is_none()
@@ -122,8 +122,8 @@ pub(super) fn clean_up_commands(observed: &Observed) -> Option<&Vec<String>> {
 /// reservation has been observed, because a patch of a PooledRemoteMachine that has just been deleted does not fail.
 pub(super) fn take_host(observed: &Observed) -> Option<Step> {
     let remote = &observed.remote;
-    let pool = remote.spec.wanted_pool()?;
-    match (remote.spec.wanted_address(), host(observed)) {
+    let pool = remote.spec.desired_pool()?;
+    match (remote.spec.desired_address(), host(observed)) {
         (None, Some(host)) => Some(Step::Bind(Box::new(host.clone()))),
         (None, None) => observed.pool.choice.clone().map(|host| Step::Reserve(Box::new(host))),
         (Some(address), None) if observed.annotation(POOLED_MACHINE).is_none() => {

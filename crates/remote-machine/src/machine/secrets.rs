@@ -102,8 +102,8 @@ pub(super) async fn user_key(
             ),
         )));
     };
-    let wanted = spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
-    let names: Vec<&str> = wanted.map_or_else(|| vec!["value", "ssh-privatekey"], |key| vec![key]);
+    let desired = spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
+    let names: Vec<&str> = desired.map_or_else(|| vec!["value", "ssh-privatekey"], |key| vec![key]);
     let Some(text) = names.iter().find_map(|name| data.get(*name)) else {
         return Ok(Err(Failure::new(
             Reason::SSHKeyMissing,
@@ -145,7 +145,7 @@ pub(super) async fn host_keys(
         known_hosts =
             pki::secret_document(&text.0).or_else(|| Some(String::from_utf8_lossy(&text.0).into_owned()));
     }
-    let address = spec.wanted_address().unwrap_or_default();
+    let address = spec.desired_address().unwrap_or_default();
     let pinned = pins_of(hop, &spec.host_keys, known_hosts.as_deref(), address, spec.effective_port());
     Ok(pinned.map_err(|error| invalid(error.to_string())))
 }

@@ -59,7 +59,7 @@ fn reserved(observed: &Observed) -> Condition {
     let condition = |is, reason, message: String| Condition::new(host_reserved::TYPE, is, reason, message);
     if let Some(host) = pooled::host(observed) {
         condition(true, host_reserved::RESERVED, format!("PooledRemoteMachine {}", host.name_any()))
-    } else if let Some(address) = observed.remote.spec.wanted_address() {
+    } else if let Some(address) = observed.remote.spec.desired_address() {
         let message = format!("no PooledRemoteMachine with address {address} is reserved for it");
         condition(false, host_reserved::POOLED_MACHINE_MISSING, message)
     } else if observed.waits_for_host() {
@@ -75,7 +75,7 @@ fn reserved(observed: &Observed) -> Condition {
 
 /// What the hosts of the pool are doing. Those that need the attention of the user come first.
 fn no_free_host(observed: &Observed) -> String {
-    let pool = observed.remote.spec.wanted_pool().unwrap_or_default();
+    let pool = observed.remote.spec.desired_pool().unwrap_or_default();
     let mut states: Vec<_> = observed.pool.states.iter().collect();
     if states.is_empty() {
         let namespace = observed.remote.namespace().unwrap_or_default();
@@ -234,7 +234,7 @@ pub(super) fn status(observed: &Observed, step: &Step) -> RemoteMachineStatus {
         status.addresses = addresses::of_provisioned(observed);
     } else if matches!(step, Step::WaitForDeletion) {
         status.addresses.clear();
-    } else if observed.remote.spec.wanted_address().is_some()
+    } else if observed.remote.spec.desired_address().is_some()
         && (observed.touched_host() || !observed.deleting())
         && !(adoption::is_reported(observed) && observed.host().is_none() && shows_address(&observed.remote))
     {
@@ -284,5 +284,5 @@ fn run(observed: &Observed, step: &Step, live: Option<RunStatus>) -> Option<RunS
 /// Whether the stored status has the address of the spec.
 pub(super) fn shows_address(remote: &RemoteMachine) -> bool {
     let first = remote.status.as_ref().and_then(|status| status.addresses.first());
-    first.map(|first| first.address.as_str()) == remote.spec.wanted_address()
+    first.map(|first| first.address.as_str()) == remote.spec.desired_address()
 }

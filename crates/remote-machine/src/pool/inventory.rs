@@ -23,7 +23,7 @@ impl Endpoint {
     pub(crate) fn of(spec: &RemoteMachineSpec) -> Option<Self> {
         let server = |spec: &RemoteMachineSpec| {
             Some((
-                spec.wanted_address()?.trim_matches(['[', ']']).to_ascii_lowercase(),
+                spec.desired_address()?.trim_matches(['[', ']']).to_ascii_lowercase(),
                 spec.effective_port(),
             ))
         };
@@ -166,7 +166,7 @@ pub(crate) fn is_reserved_for(host: &PooledRemoteMachine, remote: &RemoteMachine
 pub(crate) fn is_bound(remote: &RemoteMachine) -> bool {
     let has_provider_id = remote.spec.provider_id.as_deref().is_some_and(|id| !id.is_empty());
     remote.annotations().contains_key(POOLED_MACHINE)
-        || (remote.spec.wanted_pool().is_some() && has_provider_id)
+        || (remote.spec.desired_pool().is_some() && has_provider_id)
 }
 
 /// Whether a RemoteMachine has taken this host, whatever the status of either says.

@@ -49,10 +49,10 @@ pub(super) fn mark_clean<A>(host: &PooledRemoteMachine, only_of_k0s: bool) -> Ef
 
 /// Keeps the annotation `used-by` current. That of a restored host stays until its RemoteMachine is back.
 pub(super) fn record_user<A>(host: &PooledRemoteMachine, user: Option<&RemoteMachine>) -> Option<Effect<A>> {
-    let wanted = user.map(|user| format!("{}/{}", user.name_any(), host.uid().unwrap_or_default()));
+    let desired = user.map(|user| format!("{}/{}", user.name_any(), host.uid().unwrap_or_default()));
     let is_due =
-        wanted.as_ref() != host.annotations().get(USED_BY) && (user.is_some() || awaited(host).is_none());
-    is_due.then(|| annotate(host, Guard::Version(version(host)), &json!({USED_BY: wanted})))
+        desired.as_ref() != host.annotations().get(USED_BY) && (user.is_some() || awaited(host).is_none());
+    is_due.then(|| annotate(host, Guard::Version(version(host)), &json!({USED_BY: desired})))
 }
 
 /// Later RemoteMachines of this host accept only this key.

@@ -145,20 +145,20 @@ fn in_known_hosts(address: &str, port: u16) -> String {
 
 /// Whether the first word of a known-hosts line means this host.
 fn names(hosts: &str, address: &str, port: u16) -> bool {
-    let wanted = in_known_hosts(address, port);
+    let desired = in_known_hosts(address, port);
     if let Some(hashed) = hosts.strip_prefix("|1|") {
         let Some((salt, hash)) = hashed.split_once('|') else { return false };
         let (Ok(salt), Ok(hash)) = (STANDARD.decode(salt), STANDARD.decode(hash)) else { return false };
         // The format prescribes SHA-1. It only hides the names of hosts.
         let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &salt);
-        return hmac::sign(&key, wanted.as_bytes()).as_ref() == hash;
+        return hmac::sign(&key, desired.as_bytes()).as_ref() == hash;
     }
     let mut found = false;
     for pattern in hosts.split(',') {
         match pattern.strip_prefix('!') {
-            Some(not) if glob(not, &wanted) => return false,
+            Some(not) if glob(not, &desired) => return false,
             Some(_) => {}
-            None => found |= glob(pattern, &wanted),
+            None => found |= glob(pattern, &desired),
         }
     }
     found

@@ -102,12 +102,12 @@ fn r48_the_domain_of_the_machine_comes_first_unless_it_is_full_or_broken() {
 }
 
 #[test]
-fn r48_the_true_domain_is_reported_and_another_than_the_wanted_one_is_a_warning() {
+fn r48_the_true_domain_is_reported_and_another_than_the_desired_one_is_a_warning() {
     let mut changes = reserved("m", Some("u"));
     merge(&mut changes, json!({"spec": {"failureDomain": "b"}}));
     let mut observed = among(waiting("m"), &[host(1, changes)], &[]);
-    for (wanted, warns) in [(None, false), (Some("b"), false), (Some("a"), true)] {
-        observed.machine.as_mut().unwrap().failure_domain = wanted.map(str::to_owned);
+    for (desired, warns) in [(None, false), (Some("b"), false), (Some("a"), true)] {
+        observed.machine.as_mut().unwrap().failure_domain = desired.map(str::to_owned);
         let plan = plan(&observed);
         assert_eq!(format!("{:?}", plan.events).contains("OtherFailureDomain"), warns);
         assert_eq!(plan.status.unwrap().failure_domain.as_deref(), Some("b"));

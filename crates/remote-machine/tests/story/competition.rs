@@ -145,7 +145,7 @@ async fn no_host_is_shared_or_exchanged(remotes: Api<RemoteMachine>, mut version
 
 /// The hosts differ in their ports.
 fn port(remote: &RemoteMachine) -> Option<i64> {
-    remote.spec.wanted_address().and(remote.spec.port)
+    remote.spec.desired_address().and(remote.spec.port)
 }
 
 struct Random(DefaultHasher);

@@ -13,10 +13,10 @@ use crate::support::runs::SENTINEL;
 use crate::world::{NS, Process, World};
 
 /// Waits until the Secret has so many finalizers; `None`: until it is gone.
-async fn until_finalizers(secrets: &Api<Secret>, wanted: Option<usize>) {
+async fn until_finalizers(secrets: &Api<Secret>, desired: Option<usize>) {
     let end = Instant::now() + Duration::from_mins(1);
-    while secrets.get_opt("h").await.unwrap().map(|secret| secret.finalizers().len()) != wanted {
-        assert!(Instant::now() < end, "waited for {wanted:?} finalizers");
+    while secrets.get_opt("h").await.unwrap().map(|secret| secret.finalizers().len()) != desired {
+        assert!(Instant::now() < end, "waited for {desired:?} finalizers");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }

@@ -29,16 +29,16 @@ async fn until_status<K: kube::Resource<DynamicType = ()>>(
     world: &World,
     name: &str,
     field: &str,
-    wanted: Value,
+    desired: Value,
 ) {
     let api = Api::<DynamicObject>::namespaced_with(world.client.clone(), NS, &ApiResource::erase::<K>(&()));
     let end = Instant::now() + Duration::from_mins(1);
     loop {
         let data = api.get(name).await.unwrap().data;
-        if data["status"][field] == wanted {
+        if data["status"][field] == desired {
             return;
         }
-        assert!(Instant::now() < end, "waited for {wanted} in {data}");
+        assert!(Instant::now() < end, "waited for {desired} in {data}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -61,14 +61,15 @@ async fn r48_r49_domains_and_capacity_follow_the_pool_and_then_nothing_is_writte
         object["metadata"]["ownerReferences"] = json!([owner]);
         world.apply(object).await;
     }
-    let capacity_is = async |wanted: Value| {
+    let capacity_is = async |desired: Value| {
         for name in ["class", "copy"] {
-            until_status::<RemoteMachineTemplate>(&world, name, "capacity", wanted.clone()).await;
+            until_status::<RemoteMachineTemplate>(&world, name, "capacity", desired.clone()).await;
         }
     };
-    let domains_are = async |wanted: &[(&str, bool)]| {
-        let wanted = wanted.iter().map(|(name, flag)| json!({"name": name, "controlPlane": flag})).collect();
-        until_status::<RemoteCluster>(&world, "c", "failureDomains", wanted).await;
+    let domains_are = async |desired: &[(&str, bool)]| {
+        let desired =
+            desired.iter().map(|(name, flag)| json!({"name": name, "controlPlane": flag})).collect();
+        until_status::<RemoteCluster>(&world, "c", "failureDomains", desired).await;
     };
     world.apply(host("b", "p", json!({"cpu": 16, "memory": "32Gi", "nvidia.com/gpu": 1}))).await;
     world.apply(host("a", "other", json!({}))).await;

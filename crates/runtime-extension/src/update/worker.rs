@@ -63,7 +63,7 @@ pub fn own_target(machine: &Machine, source: Option<&Source>) -> Result<Target, 
         let kubelet = machine.kubelet_version();
         let numbers = |text: &str| text.parse::<Version>().ok().map(|version| version.numbers());
         match source.map_or(of_machine, |it| it.version(of_machine)) {
-            Some(wanted) if numbers(wanted) != kubelet.and_then(numbers) => Waiting::InVain(why),
+            Some(desired) if numbers(desired) != kubelet.and_then(numbers) => Waiting::InVain(why),
             _ => Waiting::ForNothing,
         }
     })

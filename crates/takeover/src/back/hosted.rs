@@ -76,7 +76,7 @@ fn fill_from(
     entry: &mut Entry,
 ) {
     let is_ours = is_converted(control_plane);
-    if is_ours || spec.wanted_version().is_none() {
+    if is_ours || spec.desired_version().is_none() {
         fill(object, "version", &cluster["status"]["version"], entry);
     }
     // For us the default image means the running one. Go would upgrade to it, across any number of minor versions.
@@ -94,14 +94,14 @@ fn fill_from(
 
 /// Go computes selectors from the Cluster's present labels. Its Services would then select no pod.
 fn check_selector(hosted: &Hosted<'_>, set: &Value, entry: &mut Entry) {
-    let mut wanted = json!({"app": "k0smotron", "cluster": name(hosted.cluster)});
+    let mut desired = json!({"app": "k0smotron", "cluster": name(hosted.cluster)});
     for (key, value) in members(&hosted.cluster["metadata"]["labels"]) {
-        wanted[key] = value.clone();
+        desired[key] = value.clone();
     }
     let live = &set["spec"]["selector"]["matchLabels"];
     let is_fixed = |key: &str| matches!(key, "component" | "cluster.x-k8s.io/control-plane");
-    let mut keys = members(&wanted).chain(members(live)).map(|it| it.0);
-    let Some(key) = keys.find(|key| !is_fixed(key) && wanted[key] != live[key]) else { return };
+    let mut keys = members(&desired).chain(members(live)).map(|it| it.0);
+    let Some(key) = keys.find(|key| !is_fixed(key) && desired[key] != live[key]) else { return };
     let remedy = match live[key].as_str() {
         Some(value) => format!("label the Cluster with {key}={value}"),
         None if key == cluster_api::names::LABEL_CLUSTER_NAME => REPLACE.to_owned(),

@@ -158,24 +158,24 @@ pub fn excuse_additions(warnings: &mut Vec<String>, object: &str) {
 /// The fields in which the spec of a K0smotronControlPlane, with the network of its Cluster, means something else than
 /// the spec of its `k0smotron.io` Cluster.
 pub fn differences(
-    wanted: &HostedControlPlaneSpec,
+    desired: &HostedControlPlaneSpec,
     stored: &HostedControlPlaneSpec,
     namespace: &str,
     cluster: &str,
 ) -> Vec<String> {
     let has_go_sans = sans(stored).any(|san| is_service(san, namespace, cluster));
-    let [wanted, stored] = [wanted, stored].map(|spec| {
+    let [desired, stored] = [desired, stored].map(|spec| {
         let mut spec = spec.clone();
         remove_sans(&mut spec, |san| {
-            has_go_sans && san.parse::<IpAddr>().is_ok() && sans(wanted).all(|it| it != san)
+            has_go_sans && san.parse::<IpAddr>().is_ok() && sans(desired).all(|it| it != san)
         });
         spec.external_address = spec.pinned_address().or(stored.pinned_address()).map(str::to_owned);
-        spec.version = spec.wanted_version().or(stored.wanted_version()).map(k0s::image_tag);
+        spec.version = spec.desired_version().or(stored.desired_version()).map(k0s::image_tag);
         meaning(&without_additions(&spec, namespace, cluster))
     });
-    let fields = [&wanted, &stored].into_iter().filter_map(Value::as_object).flat_map(|it| it.keys());
+    let fields = [&desired, &stored].into_iter().filter_map(Value::as_object).flat_map(|it| it.keys());
     let mut all: Vec<_> =
-        fields.filter(|it| wanted[it] != stored[it]).map(|it| format!("spec.{it}")).collect();
+        fields.filter(|it| desired[it] != stored[it]).map(|it| format!("spec.{it}")).collect();
     all.sort();
     all.dedup();
     all

@@ -11,7 +11,7 @@ pub fn pending_in_control_plane(spec: &HostedControlPlaneSpec, template: &Value)
     let runs = Image::of(main["image"].as_str().unwrap_or_default());
     let lacks = |path: &str| list(&main["volumeMounts"]).all(|mount| mount["mountPath"] != path);
     named([
-        ("spec.version", spec.wanted_version().is_some_and(|it| runs.tag != Some(&k0s::image_tag(it)))),
+        ("spec.version", spec.desired_version().is_some_and(|it| runs.tag != Some(&k0s::image_tag(it)))),
         ("spec.image", spec.own_image().is_some_and(|it| Image::of(it).name != runs.name)),
         ("spec.resources", lacks_resources(&json!(spec.resources), main)),
         (
@@ -42,9 +42,9 @@ fn container<'a>(template: &'a Value, name: &str) -> &'a Value {
     list(&template["spec"]["containers"]).find(|it| it["name"] == name).unwrap_or(&Value::Null)
 }
 
-fn lacks_resources(wanted: &Value, container: &Value) -> bool {
+fn lacks_resources(desired: &Value, container: &Value) -> bool {
     ["requests", "limits"].into_iter().any(|kind| {
-        let mut all = wanted[kind].as_object().into_iter().flatten();
+        let mut all = desired[kind].as_object().into_iter().flatten();
         all.any(|(name, quantity)| amount(quantity) != amount(&container["resources"][kind][name]))
     })
 }

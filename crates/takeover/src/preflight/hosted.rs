@@ -186,7 +186,7 @@ fn check_spec(Hosted { cluster, spec, .. }: &Hosted<'_>, entry: &mut Entry) {
         entry.quote(Code::InvalidSpec, refused.map(|why| format!("spec.controlPlaneFlags: {why}")));
     }
     if let Some(config) = &spec.k0s_config
-        && let Ok(version) = spec.wanted_version().unwrap_or(K0S_VERSION).parse()
+        && let Ok(version) = spec.desired_version().unwrap_or(K0S_VERSION).parse()
     {
         match k0s::ClusterConfig::from_user(Some(&json!(config))) {
             Ok(config) => {
@@ -205,10 +205,10 @@ fn check_spec(Hosted { cluster, spec, .. }: &Hosted<'_>, entry: &mut Entry) {
 /// A K0smotronControlPlane. Its spec is judged in its `k0smotron.io` Cluster, so both must agree.
 pub(super) fn control_plane(observed: &Inventory, object: &Value) -> Entry {
     let (mut entry, cluster) = (Entry::of(object), owner(object, "Cluster").unwrap_or_default());
-    let Some(mut wanted) = entry.decode::<HostedControlPlaneSpec>(&object["spec"]) else { return entry };
+    let Some(mut desired) = entry.decode::<HostedControlPlaneSpec>(&object["spec"]) else { return entry };
     let hosted = observed.get(&Key::beside(object, "Cluster", cluster));
     let Ok(stored) = HostedControlPlaneSpec::deserialize(&hosted["spec"]) else {
-        entry.quote(Code::InvalidSpec, wanted.errors());
+        entry.quote(Code::InvalidSpec, desired.errors());
         return entry;
     };
     if is_deleting(object)
@@ -219,11 +219,11 @@ pub(super) fn control_plane(observed: &Inventory, object: &Value) -> Entry {
     }
     let network = observed.get(&Key::beside(object, CAPI_CLUSTER, cluster))["spec"]["clusterNetwork"].take();
     if let Ok(network) = serde_json::from_value(network)
-        && let Some(merged) = k0s::with_network(&wanted.k0s_config.clone().unwrap_or_default(), &network)
+        && let Some(merged) = k0s::with_network(&desired.k0s_config.clone().unwrap_or_default(), &network)
     {
-        wanted.k0s_config = Some(FreeForm(merged));
+        desired.k0s_config = Some(FreeForm(merged));
     }
-    let fields = go::differences(&wanted, &stored, namespace(object), cluster);
+    let fields = go::differences(&desired, &stored, namespace(object), cluster);
     if !fields.is_empty() {
         let message = format!("its k0smotron.io Cluster {cluster} differs in {}", fields.join(", "));
         entry.add(Code::RolloutUnderWay, message, "let Go pass the change on, or make the two specs agree");

@@ -161,8 +161,8 @@ impl Inventory {
 
 /// Converts an object of ours as the webhook will.
 pub fn to_v1beta2(mut object: Value) -> Result<Value, api::conversion::Error> {
-    let (wanted, mut out) = (text(&object["apiVersion"]).replace("v1beta1", "v1beta2"), String::new());
-    api::conversion::convert(&serde_json::value::to_raw_value(&object)?, &wanted, &mut out)?;
+    let (desired, mut out) = (text(&object["apiVersion"]).replace("v1beta1", "v1beta2"), String::new());
+    api::conversion::convert(&serde_json::value::to_raw_value(&object)?, &desired, &mut out)?;
     let mut converted: Value = serde_json::from_str(&out)?;
     object["metadata"]["annotations"] = converted["metadata"]["annotations"].take();
     converted["metadata"] = object["metadata"].take();

@@ -207,11 +207,11 @@ fn control_plane(observed: &Inventory, object: &Value, machines: &[Value]) -> En
 }
 
 fn of_another_template(control_plane: &K0sControlPlane, machines: &[Machine]) -> Option<String> {
-    let (wanted, _) = control_plane.spec.infrastructure_ref().filter(|_| !go::is_forced(control_plane))?;
+    let (desired, _) = control_plane.spec.infrastructure_ref().filter(|_| !go::is_forced(control_plane))?;
     machines.iter().filter(|it| go::is_of_go(it)).find_map(|machine| {
         let template = machine.metadata.annotations.as_ref()?.get("cluster.x-k8s.io/cloned-from-name")?;
         let name = machine.metadata.name.as_ref()?;
-        (*template != wanted.name).then(|| format!("Machine {name} is from the former template {template}"))
+        (*template != desired.name).then(|| format!("Machine {name} is from the former template {template}"))
     })
 }
 

@@ -41,12 +41,12 @@ impl Target {
     pub fn patch(&self, ours: &[&[u8]], others_stay: bool) -> Option<Value> {
         let mut operations = Vec::new();
         for (pointer, bundle) in &self.bundles {
-            let mut wanted = bundle.clone();
-            wanted.retain(|der| others_stay || ours.contains(&der.as_slice()));
-            wanted.extend(ours.iter().map(|der| der.to_vec()).filter(|der| !bundle.contains(der)));
-            if wanted != *bundle {
+            let mut desired = bundle.clone();
+            desired.retain(|der| others_stay || ours.contains(&der.as_slice()));
+            desired.extend(ours.iter().map(|der| der.to_vec()).filter(|der| !bundle.contains(der)));
+            if desired != *bundle {
                 operations.push(
-                    json!({"op": "add", "path": format!("{pointer}/caBundle"), "value": encode(&wanted)}),
+                    json!({"op": "add", "path": format!("{pointer}/caBundle"), "value": encode(&desired)}),
                 );
             }
         }

@@ -7,6 +7,7 @@
 //! Secrets and let users name them, so they call the functions for single Secrets of which these consist.
 
 mod background;
+mod desired;
 mod issue;
 pub mod on_host;
 mod owners;
@@ -16,7 +17,6 @@ mod sealed;
 #[cfg(test)]
 mod tests;
 mod verdict;
-mod wanted;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,13 +28,13 @@ use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
 use crate::{References, SecretFact};
 
 pub use background::in_background;
+pub use desired::{DesiredKeys, Route};
 pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
 pub use owners::{mend_kubeconfigs, take_back_cas};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 #[cfg(feature = "snapshots")]
 pub use sealed::{conflict, other_keys, sealed_digest, sealed_pair};
 pub use verdict::{Action, KeyFacts, Verdict, check};
-pub use wanted::{Route, Wanted};
 
 /// Reads and writes the Secrets for the control planes of one controller.
 #[derive(Clone, Debug)]
@@ -99,7 +99,7 @@ impl Keys {
     pub async fn act<K>(
         &self,
         reconcile: &Reconcile<K>,
-        wanted: &Wanted,
+        desired: &DesiredKeys,
         action: &Action,
     ) -> anyhow::Result<bool> {
         let namespace = &reconcile.key.namespace;
@@ -109,20 +109,20 @@ impl Keys {
                 let pairs = generate_cas(purposes.clone(), pki::KeyKind::EcdsaP256, reconcile.now).await?;
                 let mut changed = false;
                 for (purpose, pair) in purposes.iter().zip(pairs) {
-                    let secret = wanted.ca_secret(&purpose.secret(&wanted.cluster), &pair);
+                    let secret = desired.ca_secret(&purpose.secret(&desired.cluster), &pair);
                     // Created and not applied, so that a CA which exists by now is not replaced.
                     changed |= reconcile.create(&secret.within(namespace)).await?;
                 }
                 Ok(changed)
             }
             Action::WriteKubeconfig(names) => {
-                let kubeconfig = wanted.kubeconfig().context("the Cluster has no endpoint")?;
-                let ca = Purpose::Ca.secret(&wanted.cluster);
+                let kubeconfig = desired.kubeconfig().context("the Cluster has no endpoint")?;
+                let ca = Purpose::Ca.secret(&desired.cluster);
                 let (text, ca) = issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
                 let mut changed = false;
                 for name in names {
                     changed |= reconcile
-                        .apply(&wanted.kubeconfig_secret(name, &text, &ca).within(namespace))
+                        .apply(&desired.kubeconfig_secret(name, &text, &ca).within(namespace))
                         .await?;
                 }
                 Ok(changed)

@@ -5,17 +5,17 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Effect, Guard, ObjectId, Tie};
 use serde_json::json;
 
-use super::{ISSUED_FOR, KeyFacts, Purpose, Wanted};
+use super::{DesiredKeys, ISSUED_FOR, KeyFacts, Purpose};
 
 /// Annotation: the control plane for which a CA was generated. Without an owner, nothing else tells it from a CA of the
 /// user, which may have the same name, type and labels.
 pub(super) const GENERATED_FOR: &str = "k0smotron.io/generated-for";
 
 /// The patches that repair the owners of generated CAs, and mark stored ones that lack the mark of a generated CA.
-pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Action>> {
-    let owner = &wanted.owner;
+pub fn take_back_cas<Action>(desired: &DesiredKeys, facts: &KeyFacts) -> Vec<Effect<Action>> {
+    let owner = &desired.owner;
     let patch = |purpose: Purpose| {
-        let name = purpose.secret(&wanted.cluster);
+        let name = purpose.secret(&desired.cluster);
         let (meta, _) = facts.0.get(&name)?;
         let what = ObjectId::of::<Secret>(meta.namespace.as_deref().unwrap_or_default(), &name);
         let owners = meta.owner_references.as_deref().unwrap_or_default();
@@ -26,7 +26,7 @@ pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Ac
         };
         if meta.annotations.as_ref().and_then(|all| all.get(GENERATED_FOR)) == Some(&owner.name) {
             // A user has kept it from a cluster of the same name, so it is theirs.
-            let is_kept = !wanted.in_use && Tie::of(owners, owner) == Tie::Lost;
+            let is_kept = !desired.in_use && Tie::of(owners, owner) == Tie::Lost;
             return if is_kept { Some(mark(what, None)) } else { reconcile::take_back(what, meta, owner) };
         }
         // A user may have added the control plane as a plain owner.
@@ -37,8 +37,8 @@ pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Ac
 }
 
 /// The patches that update the metadata of Go's kubeconfigs, which are not issued again for that (T-22).
-pub fn mend_kubeconfigs<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Action>> {
-    let owner = wanted.kubeconfig_owner();
+pub fn mend_kubeconfigs<Action>(desired: &DesiredKeys, facts: &KeyFacts) -> Vec<Effect<Action>> {
+    let owner = desired.kubeconfig_owner();
     let patch = |name: String| {
         let (meta, fact) = facts.0.get(&name)?;
         let [labels, annotations] =
@@ -48,7 +48,8 @@ pub fn mend_kubeconfigs<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect
             return None;
         }
         let what = ObjectId::of::<Secret>(meta.namespace.as_deref().unwrap_or_default(), &name);
-        let (mut new_labels, mut new_annotations) = (wanted.kubeconfig_labels(), wanted.annotations.clone());
+        let (mut new_labels, mut new_annotations) =
+            (desired.kubeconfig_labels(), desired.annotations.clone());
         new_labels.retain(|key, value| labels.get(key) != Some(value));
         new_annotations.retain(|key, value| key != ISSUED_FOR && annotations.get(key) != Some(value));
         if new_labels.is_empty() && new_annotations.is_empty() {
@@ -57,5 +58,5 @@ pub fn mend_kubeconfigs<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect
         let patch = json!({"metadata": {"labels": new_labels, "annotations": new_annotations}});
         Some(Effect::Patch { what, guard: Guard::Uid(meta.uid.clone()?), patch })
     };
-    wanted.kubeconfig_secrets().into_iter().filter_map(patch).collect()
+    desired.kubeconfig_secrets().into_iter().filter_map(patch).collect()
 }

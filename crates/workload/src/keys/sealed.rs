@@ -4,7 +4,7 @@ use pki::PemPair;
 use reconcile::Reconcile;
 use snapshot_format::Keys as Sealed;
 
-use super::{KeyFacts, Keys, Purpose, Wanted};
+use super::{DesiredKeys, KeyFacts, Keys, Purpose};
 
 /// The CA or key pair for the Secret with this suffix.
 pub fn sealed_pair(keys: &Sealed, suffix: &str) -> Option<PemPair> {
@@ -38,13 +38,13 @@ impl Keys {
     pub async fn restore<K>(
         &self,
         reconcile: &Reconcile<K>,
-        wanted: &Wanted,
+        desired: &DesiredKeys,
         from: &Sealed,
     ) -> anyhow::Result<bool> {
         let mut changed = false;
         for purpose in Purpose::ALL {
             let Some(pair) = sealed_pair(from, purpose.suffix()) else { continue };
-            let secret = wanted.ca_secret(&purpose.secret(&wanted.cluster), &pair);
+            let secret = desired.ca_secret(&purpose.secret(&desired.cluster), &pair);
             changed |= reconcile.create(&secret.within(&reconcile.key.namespace)).await?;
         }
         Ok(changed)

@@ -8,8 +8,8 @@ use kube::api::ObjectMeta;
 use reconcile::Tie;
 use serde::{Deserialize, Serialize};
 
+use super::desired::DesiredKeys;
 use super::rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry};
-use super::wanted::Wanted;
 use crate::SecretFact;
 
 /// The Secrets that exist, by name.
@@ -47,19 +47,19 @@ impl Verdict {
 }
 
 /// Checks the Secrets of a cluster that has these CAs. A problem with another CA does not keep the kubeconfig from being renewed.
-pub fn check(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
+pub fn check(purposes: &[Purpose], desired: &DesiredKeys, facts: &KeyFacts, now: Timestamp) -> Verdict {
     let mut verdict = Verdict::default();
     let (mut missing, mut cluster_ca) = (Vec::new(), None);
     for &purpose in purposes {
-        let name = purpose.secret(&wanted.cluster);
+        let name = purpose.secret(&desired.cluster);
         let (meta, fact) = facts.0.get(&name).map(|(meta, fact)| (meta, fact)).unzip();
-        if !wanted.in_use && meta.is_some_and(|meta| is_left_over(wanted, meta)) {
+        if !desired.in_use && meta.is_some_and(|meta| is_left_over(desired, meta)) {
             let message =
                 format!("Secret {name} is about to be deleted; a new one is generated when it is gone");
             verdict.problem.get_or_insert(message);
             continue;
         }
-        match check_ca(&name, fact, wanted.in_use) {
+        match check_ca(&name, fact, desired.in_use) {
             CaState::Usable if purpose == Purpose::Ca => {
                 cluster_ca = fact.and_then(|ca| ca.certificate.as_deref());
             }
@@ -79,10 +79,10 @@ pub fn check(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Times
     verdict.available = missing.is_empty() && verdict.problem.is_none();
     if !missing.is_empty() {
         verdict.action = Some(Action::GenerateCas(missing));
-    } else if let Some(ca) = cluster_ca.filter(|_| wanted.endpoint.is_some()) {
+    } else if let Some(ca) = cluster_ca.filter(|_| desired.endpoint.is_some()) {
         let (mut ours, mut is_due) = (Vec::new(), false);
-        for name in wanted.kubeconfig_secrets() {
-            match kubeconfig(wanted, facts.0.get(&name), ca, now) {
+        for name in desired.kubeconfig_secrets() {
+            match kubeconfig(desired, facts.0.get(&name), ca, now) {
                 KubeconfigState::Due => is_due = true,
                 KubeconfigState::UpToDate(renewal) => verdict.sooner(renewal),
                 KubeconfigState::NotOurs => continue,
@@ -99,15 +99,15 @@ pub fn check(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Times
 
 /// Whether a Secret is being deleted, or belongs to a deleted control plane of the same name. A new cluster that used it
 /// would lose its CA to garbage collection.
-fn is_left_over(wanted: &Wanted, meta: &ObjectMeta) -> bool {
-    let ours = &wanted.owner;
+fn is_left_over(desired: &DesiredKeys, meta: &ObjectMeta) -> bool {
+    let ours = &desired.owner;
     meta.deletion_timestamp.is_some()
         || matches!(meta.owner_references.as_deref(), Some([owner])
             if owner.kind == ours.kind && owner.name == ours.name && owner.uid != ours.uid)
 }
 
 fn kubeconfig(
-    wanted: &Wanted,
+    desired: &DesiredKeys,
     found: Option<&(ObjectMeta, SecretFact)>,
     ca: &str,
     now: Timestamp,
@@ -116,29 +116,29 @@ fn kubeconfig(
         return KubeconfigState::Due;
     };
     let annotation = meta.annotations.as_ref().and_then(|all| all.get(ISSUED_FOR)).map(String::as_str);
-    let tie = Tie::of(meta.owner_references.as_deref().unwrap_or_default(), &wanted.kubeconfig_owner());
+    let tie = Tie::of(meta.owner_references.as_deref().unwrap_or_default(), &desired.kubeconfig_owner());
     // Whoever has removed the owner and also replaced the content wants to keep that.
     let is_restored = tie == Tie::Lost
-        && cluster_api::cluster_name(meta) == Some(&wanted.cluster)
+        && cluster_api::cluster_name(meta) == Some(&desired.cluster)
         && annotation.is_some_and(|issued| issued.ends_with(&found.digest));
     let owned = tie.holds() || is_restored;
     if !owned || found.type_ != SECRET_TYPE || (annotation.is_none() && found.validity.is_none()) {
         return KubeconfigState::NotOurs;
     }
     // The Go implementation writes no annotation, and its kubeconfig stays while it works.
-    if annotation.is_none() && found.server == wanted.server() {
+    if annotation.is_none() && found.server == desired.server() {
         return KubeconfigState::by_age(found, now);
     }
-    let has = |found: Option<&BTreeMap<String, String>>, wanted: &BTreeMap<String, String>| {
-        wanted
+    let has = |found: Option<&BTreeMap<String, String>>, desired: &BTreeMap<String, String>| {
+        desired
             .iter()
             .all(|(key, value)| key == ISSUED_FOR || found.and_then(|all| all.get(key)) == Some(value))
     };
     if tie != Tie::Current
-        || !has(meta.labels.as_ref(), &wanted.kubeconfig_labels())
-        || !has(meta.annotations.as_ref(), &wanted.annotations)
+        || !has(meta.labels.as_ref(), &desired.kubeconfig_labels())
+        || !has(meta.annotations.as_ref(), &desired.annotations)
     {
         return KubeconfigState::Due;
     }
-    KubeconfigState::of(found, annotation, &wanted.issued_for(ca), now)
+    KubeconfigState::of(found, annotation, &desired.issued_for(ca), now)
 }

@@ -29,8 +29,8 @@ async fn address(client: &Client, service: &Service) -> Result<()> {
         all.list(&ListParams::default()).await?.iter().filter_map(assigned).collect();
     let base = LOAD_BALANCER_SUBNET.trim_end_matches("0/24");
     let free = || (1..255).map(|last| format!("{base}{last}")).find(|address| !taken.contains(address));
-    let wanted = spec.load_balancer_ip.clone().filter(|ip| ip.starts_with(base) && !taken.contains(ip));
-    let address = wanted.or_else(free).context("all load balancer addresses are taken")?;
+    let desired = spec.load_balancer_ip.clone().filter(|ip| ip.starts_with(base) && !taken.contains(ip));
+    let address = desired.or_else(free).context("all load balancer addresses are taken")?;
     let namespace = service.namespace().context("a Service without namespace")?;
     let api: Api<Service> = Api::namespaced(client.clone(), &namespace);
     let mut addresses = vec![json!({"ip": address})];

@@ -15,7 +15,7 @@ use super::disks::{self, Disk};
 use super::react::each;
 
 /// Annotation that the controller manager sets on a PVC that waits for a provisioner.
-const WANTED: &str = "volume.kubernetes.io/storage-provisioner";
+const DESIRED: &str = "volume.kubernetes.io/storage-provisioner";
 const PROVISIONED: &str = "pv.kubernetes.io/provisioned-by";
 
 /// The storage classes of this provisioner.
@@ -68,7 +68,7 @@ pub async fn provide_volumes(client: Client, volumes: PathBuf) -> Result<()> {
 async fn create(all: &Api<PersistentVolume>, volumes: &Path, pvc: &PersistentVolumeClaim) -> Result<()> {
     let spec = pvc.spec.as_ref().context("a PVC without spec")?;
     let bound = spec.volume_name.as_ref().is_some_and(|name| !name.is_empty());
-    if bound || pvc.annotations().get(WANTED).is_none_or(|wanted| wanted != PROVISIONER) {
+    if bound || pvc.annotations().get(DESIRED).is_none_or(|desired| desired != PROVISIONER) {
         return Ok(());
     }
     let uid = pvc.uid().context("a PVC without uid")?;

@@ -243,12 +243,12 @@ fn bridge(record: &NetworkRecord) -> Result<()> {
 /// Chooses the address of a machine: the wanted one, or the lowest free one from `.10` on.
 pub(super) fn choose_address(
     network: &NetworkRecord,
-    wanted: Option<Ipv4Addr>,
+    desired: Option<Ipv4Addr>,
     others: &[MachineRecord],
 ) -> Result<Ipv4Addr> {
     let taken =
         |address: Ipv4Addr| address == network.gateway || others.iter().any(|other| other.address == address);
-    match wanted {
+    match desired {
         Some(address) if !network.contains(address) => {
             bail!(
                 "address {address} is outside of network {} ({}/{})",

@@ -110,16 +110,16 @@ impl Hosts {
 
     fn balance(&self, state: &State) -> Result<()> {
         let Some(balancer) = &self.balancer else { return Ok(()) };
-        let mut wanted = BTreeSet::new();
+        let mut desired = BTreeSet::new();
         for (listener, targets) in &state.targets {
             for target in targets {
                 ensure!(*listener == target.port.to_string(), "listener {listener} leads to another port");
-                wanted.insert((target.port, target.address));
+                desired.insert((target.port, target.address));
             }
         }
-        let former = self.registered.replace(wanted.clone());
-        let mut changed = wanted.symmetric_difference(&former);
-        changed.try_for_each(|target| balancer.register(target.0, target.1, wanted.contains(target)))
+        let former = self.registered.replace(desired.clone());
+        let mut changed = desired.symmetric_difference(&former);
+        changed.try_for_each(|target| balancer.register(target.0, target.1, desired.contains(target)))
     }
 
     /// Returns the instances that have booted.

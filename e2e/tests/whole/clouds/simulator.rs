@@ -135,14 +135,14 @@ impl Simulator {
 
 /// A Python with the packages in `requirements.txt`, which is kept in the cache.
 fn python(source: &Path) -> Result<PathBuf> {
-    let (folder, wanted) = (tools::own_cache_dir()?.join("moto"), source.join("requirements.txt"));
+    let (folder, desired) = (tools::own_cache_dir()?.join("moto"), source.join("requirements.txt"));
     let (python, installed) = (folder.join("bin/python"), folder.join("requirements.txt"));
-    if std::fs::read(&installed).ok() != Some(std::fs::read(&wanted)?) {
+    if std::fs::read(&installed).ok() != Some(std::fs::read(&desired)?) {
         testbed::run::run("python3", &["-c", "import ensurepip, sys; sys.exit(sys.version_info < (3, 15))"])
             .context("the simulator of AWS needs Python 3.15 with venv; put it first in PATH")?;
         testbed::run::run("python3", &["-m", "venv", "--clear", &folder.to_string_lossy()])?;
-        testbed::run::run(&python, &["-m", "pip", "install", "--quiet", "-r", &wanted.to_string_lossy()])?;
-        std::fs::copy(wanted, installed)?;
+        testbed::run::run(&python, &["-m", "pip", "install", "--quiet", "-r", &desired.to_string_lossy()])?;
+        std::fs::copy(desired, installed)?;
     }
     Ok(python)
 }

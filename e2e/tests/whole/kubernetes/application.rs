@@ -84,13 +84,13 @@ pub async fn pods_reach_each_other(cluster: &Cluster<'_>) -> Result<()> {
 }
 
 async fn until_hosts_run(site: &Site, hosts: usize, version: &str) -> Result<()> {
-    for wanted in 1..=hosts {
-        eventually(&format!("{wanted} hosts run {version}"), || async {
+    for desired in 1..=hosts {
+        eventually(&format!("{desired} hosts run {version}"), || async {
             let mut count = 0;
             for host in &site.hosts {
                 count += usize::from(host.try_exec("k0s status").await?.stdout.contains(version));
             }
-            Ok(count >= wanted)
+            Ok(count >= desired)
         })
         .await?;
     }
@@ -98,13 +98,13 @@ async fn until_hosts_run(site: &Site, hosts: usize, version: &str) -> Result<()>
 }
 
 async fn until_replaced(cluster: &Cluster<'_>, old: &[Value], machines: usize) -> Result<()> {
-    for wanted in 1..=machines {
-        eventually(&format!("{wanted} Machines are replaced"), || async {
+    for desired in 1..=machines {
+        eventually(&format!("{desired} Machines are replaced"), || async {
             let now = cluster.machines().await?;
             let (kept, new): (Vec<_>, Vec<_>) =
                 now.iter().partition(|it| old.iter().any(|old| name(old) == name(it)));
             let ready = new.iter().filter(|machine| condition(machine, "Ready")).count();
-            Ok(ready >= wanted && kept.len() + wanted <= old.len())
+            Ok(ready >= desired && kept.len() + desired <= old.len())
         })
         .await?;
     }

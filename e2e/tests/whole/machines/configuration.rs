@@ -54,11 +54,11 @@ impl OnMachines<'_> {
             let steps = if pooled["spec"]["machine"]["commandsAsScript"] == true { 1 } else { 2 };
             let ran = &self.run.get(REMOTE_MACHINE, name(&machine)).await?["status"]["run"];
             ensure!(ran["steps"] == steps, "{} did not run {steps} steps: {ran}", name(&machine));
-            let wanted = "a $ecret\na setting\ncustom\nafter kept\n";
+            let desired = "a $ecret\na setting\ncustom\nafter kept\n";
             let files = host
                 .exec("cat /etc/from-secret /etc/from-config-map /run/from-user-data /run/after-k0s")
                 .await?;
-            ensure!(files == wanted, "{} has {files:?} instead of {wanted:?}", host.name());
+            ensure!(files == desired, "{} has {files:?} instead of {desired:?}", host.name());
             host.exec("grep -q -e --event-ttl=42m /proc/$(cat /run/k0s/kube-apiserver.pid)/cmdline").await?;
         }
         self.log("files, user data, commands and the labels of the hosts have had their effect");

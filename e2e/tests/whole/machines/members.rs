@@ -20,15 +20,19 @@ pub async fn are_exactly<H: Borrow<Machine>>(
     machines: &[Value],
     host_of: impl AsyncFn(&Value) -> Result<H>,
 ) -> Result<()> {
-    let mut wanted: Vec<_> = machines.iter().map(|it| (name(it), "voter")).collect();
-    wanted.sort_unstable();
+    let mut desired: Vec<_> = machines.iter().map(|it| (name(it), "voter")).collect();
+    desired.sort_unstable();
     for machine in machines {
         let listed: Vec<Value> = serde_json::from_str(&listed_on(host_of(machine).await?.borrow()).await?)?;
         let role = |member: &Value| if member["isLearner"] == true { "learner" } else { "voter" };
         let mut found: Vec<_> =
             listed.iter().map(|it| (it["name"].as_str().unwrap_or_default(), role(it))).collect();
         found.sort_unstable();
-        ensure!(found == wanted, "etcd on {} has the members {found:?} instead of {wanted:?}", name(machine));
+        ensure!(
+            found == desired,
+            "etcd on {} has the members {found:?} instead of {desired:?}",
+            name(machine)
+        );
     }
     Ok(())
 }

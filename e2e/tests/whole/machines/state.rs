@@ -56,8 +56,8 @@ pub async fn ready_controllers(run: &TestRun, count: usize) -> Result<(Value, Ve
         ensure!(status[counter] == count, "{counter} is {}", status[counter]);
     }
     let machines = controllers(run).await?;
-    let wanted = names(&machines);
-    ensure!(wanted.len() == count && !machines.iter().any(is_deleting), "the Machines are {wanted:?}");
+    let desired = names(&machines);
+    ensure!(desired.len() == count && !machines.iter().any(is_deleting), "the Machines are {desired:?}");
     Ok((control_plane, machines))
 }
 
@@ -111,30 +111,35 @@ impl OnMachines<'_> {
 
     pub(super) async fn has_controllers(&self, count: usize) -> Result<()> {
         let (control_plane, machines) = ready_controllers(self.run, count).await?;
-        let wanted = names(&machines);
+        let desired = names(&machines);
         let own = format!("cluster.x-k8s.io/control-plane-name={NAME}");
         for kind in [REMOTE_MACHINE, CONTROLLER_CONFIG] {
             let found = self.run.list(kind, &own).await?;
-            ensure!(names(&found) == wanted, "the {}s are {:?} instead of {wanted:?}", kind.2, names(&found));
+            ensure!(
+                names(&found) == desired,
+                "the {}s are {:?} instead of {desired:?}",
+                kind.2,
+                names(&found)
+            );
         }
         let kubelets = control_plane["status"]["externalManagedControlPlane"] == false;
         let (has_etcd, has_leases) = etcd_and_leases(&control_plane);
         let paths = [has_etcd.then_some(MEMBERS), Some(CONTROL_NODES), kubelets.then_some(CONTROLLER_NODES)];
         for path in paths.into_iter().flatten() {
             let found = self.items(path).await?;
-            ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
+            ensure!(names(&found) == desired, "{path} lists {:?} instead of {desired:?}", names(&found));
         }
         let leases = self.items(LEASES).await?;
         let leases: BTreeSet<_> =
             leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
-        ensure!(leases.len() == count || !has_leases, "there are leases of {leases:?} for {wanted:?}");
+        ensure!(leases.len() == count || !has_leases, "there are leases of {leases:?} for {desired:?}");
         // The objects only describe etcd, so each member is asked, too.
         for machine in machines.iter().filter(|_| has_etcd) {
             let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
             let listed: Value = serde_json::from_str(&listed)?;
             let members = listed["members"].as_object().context("no members")?;
             let members: BTreeSet<_> = members.keys().map(String::as_str).collect();
-            ensure!(members == wanted, "etcd has the members {members:?} instead of {wanted:?}");
+            ensure!(members == desired, "etcd has the members {members:?} instead of {desired:?}");
         }
         ensure!(
             !has_etcd || condition(&control_plane, "EtcdClusterHealthy"),

@@ -132,16 +132,16 @@ impl OnMachines<'_> {
 
     /// Pods and the balancer of k0s use this list, in which the first controller had put only itself.
     async fn until_the_service_lists_the_controllers(&self) -> Result<()> {
-        let mut wanted = BTreeSet::new();
+        let mut desired = BTreeSet::new();
         for machine in self.controllers().await? {
-            wanted.insert(self.host_of(&machine).await?.address().to_string());
+            desired.insert(self.host_of(&machine).await?.address().to_string());
         }
         let file = self.own_kubeconfig().await?;
         answer("the Service kubernetes leads to the controllers", || async {
             let listed =
                 kubectl(&file, &["get", "endpointslice/kubernetes", "-o=jsonpath={..addresses[*]}"]).await?;
             ensure!(
-                listed.split_whitespace().map(str::to_owned).collect::<BTreeSet<_>>() == wanted,
+                listed.split_whitespace().map(str::to_owned).collect::<BTreeSet<_>>() == desired,
                 "it lists {listed}"
             );
             Ok(())

@@ -225,9 +225,9 @@ pub(super) async fn has_grown(run: &TestRun, members: usize, size: &str, after: 
         let df = ask(run, &["exec", pod, "--", "df", "-Pk", path]).await?;
         let kibibytes: u64 =
             df.lines().last().and_then(|it| it.split_whitespace().nth(1)).context("no size")?.parse()?;
-        let wanted = api::quantity::bytes(size).context("no quantity")? >> 10;
+        let desired = api::quantity::bytes(size).context("no quantity")? >> 10;
         ensure!(
-            (wanted * 9 / 10..=wanted).contains(&kibibytes),
+            (desired * 9 / 10..=desired).contains(&kibibytes),
             "after {after}, {pod} has not got {size}: {df}"
         );
     }

@@ -76,9 +76,9 @@ impl State {
             self.says("SecretsEncrypted", "Encrypted", &format!("generation {generation}"))?;
         }
         ensure!(self.voters().len() as u64 == members, "the voting members are {:?}", self.voters());
-        for (component, wanted) in [("cluster", spec["replicas"].as_u64().unwrap_or(1)), ("etcd", members)] {
+        for (component, desired) in [("cluster", spec["replicas"].as_u64().unwrap_or(1)), ("etcd", members)] {
             let present = self.pods_of(component).len() as u64;
-            ensure!(present == wanted, "there are {present} {component} pods instead of {wanted}");
+            ensure!(present == desired, "there are {present} {component} pods instead of {desired}");
         }
         for pod in &self.pods {
             ensure!(is_ready(pod), "{} is not Ready", name(pod));

@@ -54,14 +54,14 @@ fn c32_expansions_stay_text_unless_the_spec_or_else_the_manager_asks_for_them() 
     ];
     let mut wrong = Vec::new();
     for (item, text, expanded) in table {
-        for (field, flag, wanted) in [
+        for (field, flag, desired) in [
             (None, false, text),
             (Some(false), true, text),
             (None, true, expanded),
             (Some(true), false, expanded),
         ] {
             let words = received(json!({"args": [item], "shellExpansion": field}), flag, "install worker");
-            wrong.extend((!words.contains(wanted)).then(|| format!("{item} {field:?} {flag}: {words}")));
+            wrong.extend((!words.contains(desired)).then(|| format!("{item} {field:?} {flag}: {words}")));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");

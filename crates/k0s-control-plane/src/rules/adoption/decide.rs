@@ -186,8 +186,8 @@ fn of_spec(observed: &Observed, facts: &Facts) -> Vec<String> {
         problems.push(format!("spec.replicas: {replicas}: controllers would be deleted; set it to {count}"));
     }
     let other = observed.candidates().find_map(|it| {
-let (is, wanted) = running_version(observed, it).zip(observed.object.spec.k0s_version())?;
-(is != wanted).then(|| format!("spec.version: {wanted}: Machine {} runs {is}; set it to the version that all controllers run, and update after the adoption", it.name()))
+let (is, desired) = running_version(observed, it).zip(observed.object.spec.k0s_version())?;
+(is != desired).then(|| format!("spec.version: {desired}: Machine {} runs {is}; set it to the version that all controllers run, and update after the adoption", it.name()))
 });
     problems.extend(other);
     for (machine, found) in observed.machines.iter().zip(up_to_date::compare(observed)) {
@@ -207,8 +207,8 @@ pub(super) fn running_version(observed: &Observed, machine: &OwnMachine) -> Opti
     let reported = observed.control_node(machine.name()).map(|it| it.version.clone());
     let mut versions = reported.into_iter().chain(machine.installation().map(|it| it.version));
     versions.find_map(|it| Some(it.parse::<Version>().ok()?.completed())).or_else(|| {
-        let wanted = observed.object.spec.k0s_version()?;
-        machine.version().filter(|it| it.numbers() != wanted.numbers()).or(Some(wanted))
+        let desired = observed.object.spec.k0s_version()?;
+        machine.version().filter(|it| it.numbers() != desired.numbers()).or(Some(desired))
     })
 }
 

@@ -154,9 +154,9 @@ pub fn begin(observed: &Observed) -> Step {
 
 fn refusal(observed: &Observed) -> Option<Step> {
     let own = &observed.recovery;
-    let wanted = observed.object.spec.key_generation();
+    let desired = observed.object.spec.key_generation();
     let keys =
-        encryption::misfit(observed.cluster_name(), wanted, observed.keyring.found(), own.sealed.as_ref());
+        encryption::misfit(observed.cluster_name(), desired, observed.keyring.found(), own.sealed.as_ref());
     own.inaccessible.as_ref().or(own.misfit.as_ref()).cloned().or(keys).map(Step::Refuse)
 }
 

@@ -168,7 +168,7 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
         Step::Keep => observed.object.spec.k0s_config_spec.tunnel().and(not_taken_over(observed)),
         Step::Remove => None,
         Step::Refuse(_, why) | Step::Expose(_, why) => Some(why),
-        Step::Serve(_, wanted) => (!has_manifest(observed, &wanted))
+        Step::Serve(_, desired) => (!has_manifest(observed, &desired))
             .then(|| format!("waiting for Secret {}", tunnel_secret(observed.cluster_name()))),
     }
 }
@@ -212,9 +212,9 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
 
 /// Whether the clients have outdated settings that k0s will not replace, because it applies only the manifest of the
 /// controller that leads, and a rollout deletes that one last. Settings that work get the usual time to make way.
-pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> bool {
+pub(super) fn clients_need_correction(observed: &Observed, desired: &Record) -> bool {
     let clients = &observed.tunnel.clients;
-    let Some(given) = clients.settings.as_ref().filter(|given| **given != wanted.digest()) else {
+    let Some(given) = clients.settings.as_ref().filter(|given| **given != desired.digest()) else {
         return false;
     };
     // Another change would make Kubernetes remove the oldest pods that are not available, and those may be the only good ones.
@@ -247,8 +247,8 @@ pub fn awaits_clients(observed: &Observed) -> Option<&Record> {
     })
 }
 
-pub(super) fn has_manifest(observed: &Observed, wanted: &Record) -> bool {
-    observed.tunnel.record.as_ref().is_some_and(|it| it.digest() == wanted.digest())
+pub(super) fn has_manifest(observed: &Observed, desired: &Record) -> bool {
+    observed.tunnel.record.as_ref().is_some_and(|it| it.digest() == desired.digest())
         && has_credentials(observed)
         && has_key(observed, TUNNEL_MANIFEST)
 }

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{Secret, Service};
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
 use takeover::tunnel::{KEPT, Kept};
-use workload::keys::{self, Route, Wanted};
+use workload::keys::{self, DesiredKeys, Route};
 
 use super::decide::{Step, not_taken_over};
 use super::kubeconfigs::{REACHED_THROUGH, TUNNEL};
@@ -44,7 +44,7 @@ pub fn mark(observed: &Observed) -> Option<Effect<Action>> {
 }
 
 pub(super) fn decide(observed: &Observed, kept: &Kept) -> Step<'static> {
-    match observed.object.spec.k0s_config_spec.tunnel().map(|wanted| kept.change(wanted)) {
+    match observed.object.spec.k0s_config_spec.tunnel().map(|desired| kept.change(desired)) {
         Some(None) => Step::Keep,
         Some(Some((field, former))) => Step::Refuse(
             reasons::CHANGE_REFUSED,
@@ -108,9 +108,9 @@ pub(super) fn holds_back(observed: &Observed, kept: &Kept, step: &membership::St
 }
 
 /// The kubeconfig through the tunnel, for this Secret.
-pub(super) fn routed(kept: &Kept, secret: String, plain: Wanted) -> Wanted {
+pub(super) fn routed(kept: &Kept, secret: String, plain: DesiredKeys) -> DesiredKeys {
     let route = plain.endpoint.as_ref().map(|endpoint| kept.route(endpoint));
-    Wanted {
+    DesiredKeys {
         route: route.map(|(server, proxy_url)| Route { secrets: vec![secret], server, proxy_url }),
         ..plain
     }

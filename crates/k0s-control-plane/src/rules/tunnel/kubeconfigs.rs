@@ -6,7 +6,7 @@ use cluster_api::ApiEndpoint;
 use cluster_api::names::kubeconfig_secret;
 use reconcile::Event;
 use workload::Reach;
-use workload::keys::{Action, Route, Wanted};
+use workload::keys::{Action, DesiredKeys, Route};
 
 use super::decide::{has_clients, in_use, is_ours};
 use super::{API_PORT, kept, service};
@@ -32,7 +32,7 @@ pub fn rival_of(cluster: &str) -> Option<&str> {
 }
 
 /// Those of the present mode. A name is left to another Cluster that needs it for its own kubeconfig.
-pub(super) fn wanted_names(observed: &Observed) -> Vec<String> {
+pub(super) fn desired_names(observed: &Observed) -> Vec<String> {
     if let Some(record) = kept::record(observed) {
         return vec![record.kubeconfig_secret(observed.cluster_name())];
     }
@@ -43,7 +43,7 @@ pub(super) fn wanted_names(observed: &Observed) -> Vec<String> {
 }
 
 /// The kubeconfigs that lead through the public Service, once that has its port. `plain` leads to the endpoint.
-pub fn for_users(observed: &Observed, plain: Wanted) -> Option<Wanted> {
+pub fn for_users(observed: &Observed, plain: DesiredKeys) -> Option<DesiredKeys> {
     if let Some(record) = kept::record(observed) {
         return Some(kept::routed(&record, record.kubeconfig_secret(&plain.cluster), plain));
     }
@@ -55,27 +55,27 @@ pub fn for_users(observed: &Observed, plain: Wanted) -> Option<Wanted> {
             (format!("https://{}", plain.endpoint.as_ref()?), Some(format!("http://{socket}")))
         }
     };
-    Some(Wanted { route: Some(Route { secrets: wanted_names(observed), server, proxy_url }), ..plain })
+    Some(DesiredKeys { route: Some(Route { secrets: desired_names(observed), server, proxy_url }), ..plain })
 }
 
 /// `<cluster>-kubeconfig`, which Cluster API and all our controllers use.
-pub fn for_cluster_api(observed: &Observed, mut wanted: Wanted) -> Wanted {
-    let Some(way) = way(observed) else { return wanted };
-    wanted.annotations.insert(REACHED_THROUGH.to_owned(), way.to_owned());
+pub fn for_cluster_api(observed: &Observed, mut desired: DesiredKeys) -> DesiredKeys {
+    let Some(way) = way(observed) else { return desired };
+    desired.annotations.insert(REACHED_THROUGH.to_owned(), way.to_owned());
     if let Some(record) = kept::record(observed) {
-        return kept::routed(&record, kubeconfig_secret(&wanted.cluster), wanted);
+        return kept::routed(&record, kubeconfig_secret(&desired.cluster), desired);
     }
     if way == TUNNEL {
         match internal_server(observed) {
             Some(server) => {
-                let secrets = vec![kubeconfig_secret(&wanted.cluster)];
-                wanted.route = Some(Route { secrets, server, proxy_url: None });
+                let secrets = vec![kubeconfig_secret(&desired.cluster)];
+                desired.route = Some(Route { secrets, server, proxy_url: None });
             }
             // Without an endpoint the Secret stays as it is, until the Service is back.
-            None => wanted.endpoint = None,
+            None => desired.endpoint = None,
         }
     }
-    wanted
+    desired
 }
 
 /// The address works without the DNS of the management cluster.
@@ -135,7 +135,7 @@ pub fn route_event(observed: &Observed) -> Option<Event> {
             "the endpoint does not answer, so Secret {} connects through the tunnel from now on; outside \
              the management cluster use Secret {}",
             secret.name(),
-            wanted_names(observed).join(" or ")
+            desired_names(observed).join(" or ")
         );
         Event::normal(events::TUNNEL_CHOSEN, message)
     })

@@ -66,12 +66,12 @@ pub fn effects(observed: &Observed) -> Vec<Effect<model::Action>> {
 
 /// The deletions of those of another mode. A Cluster whose name ends in `-proxy` owns a Secret of such a name.
 fn other_kubeconfigs(observed: &Observed) -> impl Iterator<Item = Effect<model::Action>> {
-    let wanted = kubeconfigs::wanted_names(observed);
+    let desired = kubeconfigs::desired_names(observed);
     let cluster = observed.cluster.as_ref().and_then(|it| it.metadata.uid.as_deref());
     observed.tunnel.user_kubeconfigs.iter().filter_map(move |it| {
         let is_ours = cluster_api::cluster_owner(&it.meta()).is_some_and(|owner| Some(owner.uid) == cluster)
             && it.annotation(keys::ISSUED_FOR).is_some();
-        (is_ours && !wanted.iter().any(|name| name == it.name())).then(|| delete::<Secret, _>(observed, it))
+        (is_ours && !desired.iter().any(|name| name == it.name())).then(|| delete::<Secret, _>(observed, it))
     })
 }
 

@@ -19,7 +19,8 @@ pub fn internal(observed: &Observed) -> DynamicObject {
 
 /// It also keeps open what clients were told before, including the type that their address belongs to.
 pub fn public(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
-    let (mut type_, mut ports) = (tunnel.effective_service_type(), Vec::from(wanted_ports(observed, tunnel)));
+    let (mut type_, mut ports) =
+        (tunnel.effective_service_type(), Vec::from(desired_ports(observed, tunnel)));
     // Without the Service, others may have taken these ports, and then the present ones must be opened first.
     for server in told(observed).filter(|_| observed.tunnel.public.is_some()) {
         let node_port = (server.service_type == ServiceType::NodePort).then_some(server.port);
@@ -45,10 +46,10 @@ pub fn told(observed: &Observed) -> impl Iterator<Item = &Server> {
 /// The port for clients and the port for users as they are reached from outside, once the Service has them.
 pub fn open_ports(observed: &Observed, tunnel: &Tunneling) -> Option<(u16, u16)> {
     let ports = &observed.tunnel.public.as_ref()?.fact.ports;
-    let [for_clients, for_users] = wanted_ports(observed, tunnel).map(|wanted| {
+    let [for_clients, for_users] = desired_ports(observed, tunnel).map(|desired| {
         let found = ports.iter().find(|it| {
-            (&it.name, it.port, &it.target_port) == (&wanted.name, wanted.port, &wanted.target_port)
-                && wanted.node_port.is_none_or(|port| it.node_port == Some(port))
+            (&it.name, it.port, &it.target_port) == (&desired.name, desired.port, &desired.target_port)
+                && desired.node_port.is_none_or(|port| it.node_port == Some(port))
         })?;
         let on_nodes = tunnel.effective_service_type() == ServiceType::NodePort;
         u16::try_from(if on_nodes { found.node_port? } else { found.port }).ok()
@@ -57,7 +58,7 @@ pub fn open_ports(observed: &Observed, tunnel: &Tunneling) -> Option<(u16, u16)>
 }
 
 /// A node port that Kubernetes has chosen is asked for from then on, so that it survives the loss of the Service.
-fn wanted_ports(observed: &Observed, tunnel: &Tunneling) -> [ServicePort; 2] {
+fn desired_ports(observed: &Observed, tunnel: &Tunneling) -> [ServicePort; 2] {
     let type_ = tunnel.effective_service_type();
     let before = observed.tunnel.record.as_ref().map(|it| &it.server).filter(|it| it.service_type == type_);
     let for_clients = tunnel.server_port().or(before.map(|it| it.port));

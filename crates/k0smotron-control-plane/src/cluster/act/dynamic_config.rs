@@ -11,8 +11,8 @@ use crate::cluster::rules::spec::dynamic_config::{Extent, extent, in_force};
 impl Actor<'_> {
     /// Applies the configuration. A failure is reported in a condition and tried again later. It holds up nothing else.
     pub(super) async fn push_config(&self, config: &DynamicConfigStatus) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, observed, wanted, .. } = *self;
-        let (mut part, _) = in_force(observed, wanted);
+        let Self { hosted, reconcile, observed, desired, .. } = *self;
+        let (mut part, _) = in_force(observed, desired);
         if let Some(port) = config.agent_port {
             part["konnectivity"]["agentPort"] = port.into();
         }
@@ -23,7 +23,7 @@ impl Actor<'_> {
         {
             part["konnectivity"]["externalAddress"] = "".into();
         }
-        let extent = extent(observed, wanted, config);
+        let extent = extent(observed, desired, config);
         let outcome = if extent == Extent::Nothing {
             Ok(())
         } else {

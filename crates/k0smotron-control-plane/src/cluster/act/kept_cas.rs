@@ -71,7 +71,7 @@ impl Actor<'_> {
                 certificate: String::from_utf8(certificate.0)?,
                 key: String::from_utf8(key.0)?.into(),
             };
-            self.reconcile.create_new(&secrets::ca(self.wanted, *ca, &pair)).await?;
+            self.reconcile.create_new(&secrets::ca(self.desired, *ca, &pair)).await?;
         }
         Ok(others)
     }

@@ -16,8 +16,8 @@ impl Actor<'_> {
 
     /// Adds exactly the keys that the name of this config Secret stands for.
     pub(super) async fn add_keyring(&self, config: &mut DynamicObject) -> anyhow::Result<()> {
-        let Some(stamp) = &self.wanted.keys else { return Ok(()) };
-        let origin = &self.wanted.origin;
+        let Some(stamp) = &self.desired.keys else { return Ok(()) };
+        let origin = &self.desired.origin;
         let ring = encryption::read(self.hosted.context.client(), &origin.namespace, &origin.name).await?;
         let ring = ring
             .filter(|it| it.fact().stamp() == *stamp)

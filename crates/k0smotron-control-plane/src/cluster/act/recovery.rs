@@ -14,7 +14,7 @@ use workload::{Reach, keys};
 use super::Actor;
 use crate::cluster::objects::inventory::Kind;
 use crate::cluster::objects::{etcd, secrets};
-use crate::cluster::rules::recovery::phases::WantedJob;
+use crate::cluster::rules::recovery::phases::DesiredJob;
 use crate::cluster::rules::recovery::{new_cas, new_volume, request};
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::claims;
@@ -29,8 +29,8 @@ impl Actor<'_> {
         opened.map_err(anyhow::Error::msg)
     }
 
-    pub(super) async fn start_job(&self, job: &WantedJob) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, observed, wanted, .. } = *self;
+    pub(super) async fn start_job(&self, job: &DesiredJob) -> anyhow::Result<bool> {
+        let Self { hosted, reconcile, observed, desired, .. } = *self;
         // The cache of Jobs may not have been filled when it was observed.
         if hosted.snapshots().job(reconcile, &job.name).await?.is_some() {
             return Ok(false);
@@ -38,13 +38,13 @@ impl Actor<'_> {
         let (origin, opened) = (&observed.origin, self.open(&job.snapshot).await?);
         let image = hosted.management.snapshots.image().await?.map_err(anyhow::Error::msg)?;
         let model =
-            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(observed, wanted)});
+            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(observed, desired)});
         let (file, claim, member) =
-            (opened.file(), &claims::first_with_data(wanted), &format!("{}-0", wanted.names.etcd()));
-        let peer_url = &format!("https://{member}.{}:2380", etcd::peers(wanted));
+            (opened.file(), &claims::first_with_data(desired), &format!("{}-0", desired.names.etcd()));
+        let peer_url = &format!("https://{member}.{}:2380", etcd::peers(desired));
         let work = if !job.fills {
-            Work::Check { file, capacity: new_volume::capacity(observed, wanted) }
-        } else if wanted.runs_etcd() {
+            Work::Check { file, capacity: new_volume::capacity(observed, desired) }
+        } else if desired.runs_etcd() {
             // With a token of its own, the new etcd refuses members of any former one.
             Work::FillEtcd { file, claim, member, peer_url, token: &job.name }
         } else {
@@ -55,7 +55,7 @@ impl Actor<'_> {
             namespace: &origin.namespace,
             owner: Some(origin.owner(&job.name)),
             image: &image,
-            etcd_image: &request::versions(observed, wanted).1,
+            etcd_image: &request::versions(observed, desired).1,
             placement: &hosted.management.snapshots.placement(model),
             store: &opened.store,
             signed_at: observed.now,
@@ -70,9 +70,9 @@ impl Actor<'_> {
     }
 
     pub(super) async fn restore_keys(&self, snapshot: &str) -> anyhow::Result<bool> {
-        let Self { reconcile, observed, wanted, .. } = *self;
+        let Self { reconcile, observed, desired, .. } = *self;
         let opened = self.open(snapshot).await?;
-        for ca in request::missing_keys(observed, wanted) {
+        for ca in request::missing_keys(observed, desired) {
             let pair = if request::is_copy(observed, snapshot) {
                 keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, observed.now)
                     .await?
@@ -82,7 +82,7 @@ impl Actor<'_> {
                 keys::sealed_pair(&opened.keys, ca.as_str())
             };
             let pair = pair.context("the Snapshot has changed")?;
-            reconcile.create_new(&secrets::ca(wanted, ca, &pair)).await?;
+            reconcile.create_new(&secrets::ca(desired, ca, &pair)).await?;
         }
         if let Some(generation) = rotation::generation(observed) {
             encryption::restore(reconcile, self.key_place(), opened.keyring.as_ref(), generation).await?;
@@ -109,14 +109,14 @@ impl Actor<'_> {
 
     /// A workload cluster that does not answer yet is asked again, but a refusal is reported.
     pub(super) async fn separate_copy(&self) -> anyhow::Result<bool> {
-        let Self { hosted, reconcile, observed, wanted, .. } = *self;
+        let Self { hosted, reconcile, observed, desired, .. } = *self;
         let Reach::Yes(workload) = hosted.management.workloads.of(&reconcile.key, true).await? else {
             return Ok(false);
         };
         let map = observed.data_map().context("the record is gone")?;
         let copied_at =
             observed.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
-        let name = wanted.certificate_secret(CertificateType::Ca);
+        let name = desired.certificate_secret(CertificateType::Ca);
         let (ca, _) = keys::read_ca(hosted.context.client(), &observed.origin.namespace, &name).await?;
         if workload.uid().await.yes().is_none()
             || !workload.separate_from_original((copied_at, observed.now), &ca).await?
@@ -128,11 +128,11 @@ impl Actor<'_> {
     }
 
     pub(super) async fn replace_cas(&self) -> anyhow::Result<bool> {
-        let Self { observed, wanted, .. } = *self;
+        let Self { observed, desired, .. } = *self;
         let mark = new_cas::confirmation(observed).context("the StatefulSet is gone")?;
-        for ca in new_cas::outdated(observed, wanted) {
+        for ca in new_cas::outdated(observed, desired) {
             for pair in keys::generate_cas([super::purpose(ca)], KeyKind::EcdsaP256, observed.now).await? {
-                let mut secret = secrets::ca(wanted, ca, &pair);
+                let mut secret = secrets::ca(desired, ca, &pair);
                 secret.annotations_mut().insert(REPLACE_CAS.to_owned(), mark.clone());
                 self.write_secret(secret).await?;
             }

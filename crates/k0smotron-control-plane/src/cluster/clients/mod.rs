@@ -17,11 +17,11 @@ use reconcile::{Cache, Context, Key};
 use workload::{PushFailure, References, WorkloadCluster, WorkloadClusters};
 
 use super::model::attempt::Attempt;
+use super::model::desired::Operator;
 use super::model::facts::SecretFact;
 use super::model::observed::{MissingPods, RefusedSuccessor};
 use super::model::placement::Tie;
 use super::model::space::Space;
-use super::model::wanted::Operator;
 use super::rules::etcd::questions::Turns;
 
 /// What belongs to the management cluster or to this process, wherever pods run.

@@ -4,7 +4,7 @@ use api::hosted::CertificateType;
 use k0s::digest;
 use serde_json::json;
 
-use super::wanted::Wanted;
+use super::desired::Desired;
 
 /// A certificate that the manager issues for etcd.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,21 +39,21 @@ impl EtcdCertificate {
     }
 
     /// Its Secret.
-    pub fn secret(self, wanted: &Wanted<'_>) -> String {
+    pub fn secret(self, desired: &Desired<'_>) -> String {
         match self.purpose() {
-            Some(purpose) => wanted.certificate_secret(purpose),
-            None => wanted.names.secret("etcd-client"),
+            Some(purpose) => desired.certificate_secret(purpose),
+            None => desired.names.secret("etcd-client"),
         }
     }
 
     /// Its subject and names.
-    pub fn template(self, wanted: &Wanted<'_>) -> pki::CertificateTemplate {
-        let (headless, client) = (wanted.names.etcd_peers(), wanted.names.etcd_clients());
+    pub fn template(self, desired: &Desired<'_>) -> pki::CertificateTemplate {
+        let (headless, client) = (desired.names.etcd_peers(), desired.names.etcd_clients());
         let names = pki::EtcdNames {
             headless: &headless,
             client: Some(&client),
-            namespace: &wanted.origin.namespace,
-            domain: &wanted.domain,
+            namespace: &desired.origin.namespace,
+            domain: &desired.domain,
         };
         match self.purpose() {
             Some(purpose) => pki::etcd_certificate(purpose.as_str(), &names),
@@ -62,8 +62,8 @@ impl EtcdCertificate {
     }
 
     /// A digest of what it is issued for: CA, subject and names. `ca` is the digest of the CA's certificate.
-    pub fn issued_for(self, wanted: &Wanted<'_>, ca: &str) -> String {
-        let template = self.template(wanted);
+    pub fn issued_for(self, desired: &Desired<'_>, ca: &str) -> String {
+        let template = self.template(desired);
         let names: Vec<_> = template.sans.iter().map(ToString::to_string).collect();
         digest(&json!([ca, template.common_name, template.organizations, names]))
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod attempt;
 pub(crate) mod data_record;
+pub mod desired;
 pub mod endpoint;
 pub(crate) mod etcd_certificates;
 pub mod facts;
@@ -22,6 +23,5 @@ pub(crate) mod space;
 pub(crate) mod storage;
 pub(crate) mod tuned;
 pub(crate) mod unpacked;
-pub mod wanted;
 
 pub(crate) use api::quantity;

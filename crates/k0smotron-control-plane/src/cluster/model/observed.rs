@@ -10,6 +10,7 @@ use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use workload::{PushFailure, Reach};
 
+use super::desired::Operator;
 use super::facts::{
     BudgetFact, ClaimFact, ConfigMapFact, NodeFact, Object, PodFact, SecretFact, ServiceFact, SetFact,
 };
@@ -23,7 +24,6 @@ use super::recovery::RecoveryFacts;
 use super::routes::Routes;
 use super::space::Space;
 use super::storage::{Source, Storage, VolumeChoice};
-use super::wanted::Operator;
 
 /// Every fact of a reconcile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -128,10 +128,10 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
         .collect();
     let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
     // A controller that has stopped leaves its answer behind.
-    let is_wanted = |parent: &&Value| {
-        list(&spec["parentRefs"]).any(|wanted| wanted["name"] == parent["parentRef"]["name"])
+    let is_desired = |parent: &&Value| {
+        list(&spec["parentRefs"]).any(|desired| desired["name"] == parent["parentRef"]["name"])
     };
-    for parent in list(&object.data["status"]["parents"]).filter(is_wanted) {
+    for parent in list(&object.data["status"]["parents"]).filter(is_desired) {
         let condition = |type_: &str, status: &str| {
             list(&parent["conditions"]).find(|one| one["type"] == type_ && one["status"] == status)
         };

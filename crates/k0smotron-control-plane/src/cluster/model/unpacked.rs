@@ -3,8 +3,8 @@
 use api::{HostedControlPlaneSpec, Image};
 use k0s::Version;
 
+use super::desired::{Operator, Running};
 use super::labels::Origin;
-use super::wanted::{Operator, Running};
 
 /// Annotation of a Cluster: the repository that was chosen when it was new. Unlike the StatefulSet, it is in every backup
 /// and travels with a move.

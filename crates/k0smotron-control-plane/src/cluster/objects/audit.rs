@@ -5,7 +5,7 @@ use api::security::{AUDIT_FOLDER, AUDIT_LOG_FILE, AUDIT_POLICY_FILE};
 use serde_json::{Value, json};
 
 use super::keyring::add_config_file;
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::desired::Desired;
 
 pub(super) const CONTAINER: &str = "audit";
 /// The policy's key in the config Secret.
@@ -38,16 +38,16 @@ done
 "#;
 
 /// Adds both to the pod template of the control plane, if the log is enabled.
-pub(super) fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
-    if !wanted.spec.audit.as_ref().is_some_and(|audit| audit.enabled) {
+pub(super) fn add_to(template: &mut Value, desired: &Desired<'_>) {
+    if !desired.spec.audit.as_ref().is_some_and(|audit| audit.enabled) {
         return;
     }
     add_config_file(template, POLICY, AUDIT_POLICY_FILE);
-    let (pod, log) = (&mut template["spec"], wanted.names.own_volume("audit"));
+    let (pod, log) = (&mut template["spec"], desired.names.own_volume("audit"));
     // Without a size limit, at which the kubelet would evict the pod.
     push(&mut pod["volumes"], json!({"name": log, "emptyDir": {}}));
     push(&mut pod["containers"][0]["volumeMounts"], json!({"name": log, "mountPath": AUDIT_FOLDER}));
-    push(&mut pod["initContainers"], sidecar(&wanted.image, &log));
+    push(&mut pod["initContainers"], sidecar(&desired.image, &log));
 }
 
 /// As a native sidecar it is stopped only after the API server has written its last line.

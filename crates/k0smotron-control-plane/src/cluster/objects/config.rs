@@ -12,9 +12,9 @@ use serde_json::{Map, Value, json};
 use super::manifests::yaml;
 use super::{customise, nats};
 use crate::cluster::model::data_record::RESTORES;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 pub use crate::cluster::model::storage::{Credentials, ETCD_FILES};
 
@@ -50,39 +50,39 @@ pub(super) const KEY: &str = "K0SMOTRON_K0S_YAML";
 /// The whole configuration, after the patches of its ConfigMap. `source` is the address of the SQL database, or the
 /// placeholder for it.
 pub fn config(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     discovered: &Discovered<'_>,
     source: Option<&str>,
 ) -> Result<Value, ValidationError> {
-    let config = patched(wanted, discovered)?.map_or_else(|| wanted.config.clone(), |(_, config)| config);
+    let config = patched(desired, discovered)?.map_or_else(|| desired.config.clone(), |(_, config)| config);
     // A patch can only replace the whole text, and knows neither the ports nor the current address.
-    Ok(generated(wanted, config, discovered, source))
+    Ok(generated(desired, config, discovered, source))
 }
 
 /// The path of the last patch of the configuration, and what the patches make of it.
 pub fn patched(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     discovered: &Discovered<'_>,
 ) -> Result<Option<(String, k0s::ClusterConfig)>, ValidationError> {
-    let Some((path, _)) = customise::patches(wanted, customise::CONFIG).last() else { return Ok(None) };
+    let Some((path, _)) = customise::patches(desired, customise::CONFIG).last() else { return Ok(None) };
     let error = |remedy: String| ValidationError::new(&path, "", remedy);
     let invalid = |why: String| error(format!("leaves no valid k0s configuration in {KEY}: {why}"));
-    let text = customise::text(wanted, config_map(wanted, discovered), KEY)?;
+    let text = customise::text(desired, config_map(desired, discovered), KEY)?;
     let patched = api::read_yaml(&text).map_err(|why| invalid(format!("it {why}")))?;
     let mut patched =
         k0s::ClusterConfig::from_user(Some(&patched)).map_err(|error| invalid(error.to_string()))?;
     // k0s takes the rest from the workload cluster, where it follows `k0sConfig`.
-    let (own, theirs) = (wanted.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
+    let (own, theirs) = (desired.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
     // A patch that repeats `k0sConfig` lacks the node mask that `own` may have got.
     let given =
-        k0s::ClusterConfig::from_user(Some(&json!(wanted.spec.k0s_config))).map_or_default(|it| it.spec());
+        k0s::ClusterConfig::from_user(Some(&json!(desired.spec.k0s_config))).map_or_default(|it| it.spec());
     let is_changed =
         |(field, value): &(&String, &Value)| [&own, &given].iter().all(|it| it.get(*field) != Some(value));
     if let Some((field, _)) = theirs.iter().find(is_changed) {
         return Err(error(format!("cannot change spec.{field} of k0s; use spec.k0sConfig")));
     }
     // The probes of the pod depend on these flags.
-    if wanted.probes_anonymously()
+    if desired.probes_anonymously()
         && let Some(k0s::Flag { name: flag, .. }) = patched
             .flags_of("api")
             .find(|flag| flag.sets_authentication() && flag.value != Some(AUTHENTICATION_FILE))
@@ -92,13 +92,13 @@ pub fn patched(
     let names_our_file = |config: &k0s::ClusterConfig| {
         config.text("api.extraArgs.authentication-config") == Some(AUTHENTICATION_FILE)
     };
-    if !wanted.probes_anonymously() && names_our_file(&patched) && !names_our_file(&wanted.config) {
+    if !desired.probes_anonymously() && names_our_file(&patched) && !names_our_file(&desired.config) {
         let remedy =
             format!("the pod has no file {AUTHENTICATION_FILE}; remove authentication-config from the patch");
         return Err(error(remedy));
     }
     patched.merge_spec(Value::Object(own));
-    if let Some(error) = k0s::changes_refused(&wanted.config, &patched).first() {
+    if let Some(error) = k0s::changes_refused(&desired.config, &patched).first() {
         return Err(invalid(error.to_string()));
     }
     Ok(Some((path, patched)))
@@ -106,25 +106,25 @@ pub fn patched(
 
 /// A configuration of the user with the generated values.
 fn generated(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     mut config: k0s::ClusterConfig,
     discovered: &Discovered<'_>,
     source: Option<&str>,
 ) -> Value {
     let balanced = config.node_local_load_balancing();
-    let own = wanted.config.text("api.externalAddress").filter(|_| wanted.spec.pinned_address().is_none());
+    let own = desired.config.text("api.externalAddress").filter(|_| desired.spec.pinned_address().is_none());
     let external = own.unwrap_or(&discovered.endpoint.host);
-    config.add_sans(sans(wanted, discovered, external));
+    config.add_sans(sans(desired, discovered, external));
     config.merge_spec(json!({
         "api": {
             "port": discovered.ports.0,
             "externalAddress": (!balanced).then_some(external),
-            "extraArgs": wanted.probes_anonymously().then(|| json!({"authentication-config": AUTHENTICATION_FILE})),
+            "extraArgs": desired.probes_anonymously().then(|| json!({"authentication-config": AUTHENTICATION_FILE})),
         },
         "konnectivity": {"agentPort": discovered.ports.1},
     }));
-    if let Some(routing) = wanted.spec.routing() {
-        let pinned = wanted.spec.pinned_address().map(|address| address.trim_matches(['[', ']']));
+    if let Some(routing) = desired.spec.routing() {
+        let pinned = desired.spec.pinned_address().map(|address| address.trim_matches(['[', ']']));
         config.add_sans(pinned.into_iter().chain([routing.konnectivity_host]).map(str::to_owned));
         config.merge_spec(json!({
             "api": {
@@ -132,20 +132,21 @@ fn generated(
                 // The Service `kubernetes` leads to the proxy on each worker.
                 "extraArgs": {"endpoint-reconciler-type": "none"},
             },
-            "konnectivity": {"externalAddress": konnectivity_address(wanted)},
+            "konnectivity": {"externalAddress": konnectivity_address(desired)},
         }));
     }
-    if wanted.keys.is_some() {
+    if desired.keys.is_some() {
         config.merge_spec(json!({"api": {"extraArgs": {ENCRYPTION_FLAG: KEYRING_IN_POD}}}));
     }
-    if wanted.without_watch_cache {
+    if desired.without_watch_cache {
         config.turn_off_watch_cache();
     }
-    if wanted.spec.audit_policy().is_some() {
+    if desired.spec.audit_policy().is_some() {
         add_audit_flags(&mut config, Runs::InPod);
     }
-    let mut storage = super::storage::config(wanted, source);
-    for field in ["extraArgs", "rawArgs"].into_iter().filter(|_| wanted.spec.passes_kine_arguments(&config)) {
+    let mut storage = super::storage::config(desired, source);
+    for field in ["extraArgs", "rawArgs"].into_iter().filter(|_| desired.spec.passes_kine_arguments(&config))
+    {
         if let Some(arguments) = config.get(&format!("storage.kine.{field}")) {
             storage["kine"][field] = arguments.clone();
         }
@@ -167,20 +168,20 @@ fn generated(
 }
 
 /// Where the agents of konnectivity connect to behind an Ingress or a Gateway, if this version of k0s can be told.
-fn konnectivity_address(wanted: &Wanted<'_>) -> Option<String> {
+fn konnectivity_address(desired: &Desired<'_>) -> Option<String> {
     let routing =
-        wanted.spec.routing().filter(|_| Feature::KonnectivityAddress.in_version(&wanted.version))?;
+        desired.spec.routing().filter(|_| Feature::KonnectivityAddress.in_version(&desired.version))?;
     Some(format!("{}:{}", routing.konnectivity_host, routing.port))
 }
 
 /// Names and addresses for which the certificate of the API server is valid. The name of the Service depends on its
 /// type. The names of all types are included, because after a change of the type pods that have not restarted yet serve
 /// behind the new Service.
-fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec<String> {
-    let (namespace, domain) = (&wanted.origin.namespace, &wanted.domain);
+fn sans(desired: &Desired<'_>, discovered: &Discovered<'_>, external: &str) -> Vec<String> {
+    let (namespace, domain) = (&desired.origin.namespace, &desired.domain);
     let mut sans = vec![external.to_owned(), discovered.endpoint.host.clone()];
     for type_ in [ServiceType::ClusterIp, ServiceType::NodePort, ServiceType::LoadBalancer] {
-        let service = wanted.names.service(type_);
+        let service = desired.names.service(type_);
         sans.extend([
             format!("{service}.{namespace}"),
             format!("{service}.{namespace}.svc"),
@@ -202,38 +203,38 @@ fn static_part(config: &Value) -> Map<String, Value> {
 /// it from the object in the workload cluster, whether k0s or this controller has created that. A node port that
 /// Kubernetes has chosen replaces it when it is applied, and stays out of the digest: with another digest, an older
 /// manager would apply the spec's port after a rollback.
-pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
-    let mut part = wanted.config.dynamic_part();
-    part["konnectivity"]["agentPort"] = wanted.spec.konnectivity_port().into();
-    if let Some(address) = konnectivity_address(wanted) {
+pub fn dynamic_part(desired: &Desired<'_>) -> (Value, String) {
+    let mut part = desired.config.dynamic_part();
+    part["konnectivity"]["agentPort"] = desired.spec.konnectivity_port().into();
+    if let Some(address) = konnectivity_address(desired) {
         part["konnectivity"]["externalAddress"] = address.into();
     }
-    with_digest(wanted, &part)
+    with_digest(desired, &part)
 }
 
 /// A dynamic part and its digest.
-pub(in crate::cluster) fn with_digest(wanted: &Wanted<'_>, part: &Value) -> (Value, String) {
+pub(in crate::cluster) fn with_digest(desired: &Desired<'_>, part: &Value) -> (Value, String) {
     let part = sorted(part);
     // A restore brings back an old configuration, so the present one must be applied again.
-    let restores = wanted.origin.annotations.get(RESTORES);
+    let restores = desired.origin.annotations.get(RESTORES);
     let digest = restores.map_or_else(|| digest(&part), |count| digest(&json!([part, count])));
     (part, digest)
 }
 
 /// The hash in the name of a config Secret. It covers the part that k0s reads at its start, and the data source.
 pub fn revision(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     discovered: &Discovered<'_>,
     source_digest: Option<&str>,
 ) -> Result<String, ValidationError> {
-    let config = config(wanted, discovered, placeholder(wanted))?;
-    let file = wanted.probes_anonymously().then(authentication);
+    let config = config(desired, discovered, placeholder(desired))?;
+    let file = desired.probes_anonymously().then(authentication);
     let mut parts = vec![json!(static_part(&config)), json!(source_digest), json!(file)];
     // k0s reads its whole file at a start, so a restart that a user asks for should bring the current configuration.
-    parts.extend(wanted.restart_at().0.map(|at| json!(at)));
-    parts.extend(wanted.runs_nats().then(|| json!(nats::config(wanted))));
-    parts.extend(wanted.spec.audit_policy());
-    parts.extend(wanted.keys.as_ref().map(|stamp| json!({"keys": stamp})));
+    parts.extend(desired.restart_at().0.map(|at| json!(at)));
+    parts.extend(desired.runs_nats().then(|| json!(nats::config(desired))));
+    parts.extend(desired.spec.audit_policy());
+    parts.extend(desired.keys.as_ref().map(|stamp| json!({"keys": stamp})));
     Ok(digest(&json!(parts))[..2 * REVISION_BYTES].to_owned())
 }
 
@@ -241,20 +242,20 @@ pub fn revision(
 pub(super) const REVISION_BYTES: usize = 5;
 
 /// What replaces the data source where its password must not appear (H-34).
-pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
-    wanted.storage.has_data_source().then_some(KINE_PLACEHOLDER)
+pub fn placeholder(desired: &Desired<'_>) -> Option<&'static str> {
+    desired.storage.has_data_source().then_some(KINE_PLACEHOLDER)
 }
 
 /// The ConfigMap in which users can read the configuration.
-pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> DynamicObject {
-    let text = yaml(&generated(wanted, wanted.config.clone(), discovered, placeholder(wanted)));
-    wanted.origin.config_map(&wanted.names.config(), Component::ClusterConfig, &json!({KEY: text}))
+pub fn config_map(desired: &Desired<'_>, discovered: &Discovered<'_>) -> DynamicObject {
+    let text = yaml(&generated(desired, desired.config.clone(), discovered, placeholder(desired)));
+    desired.origin.config_map(&desired.names.config(), Component::ClusterConfig, &json!({KEY: text}))
 }
 
 /// The Secret with one revision of the configuration, which pods mount. It is immutable, so that a rollback finds the
 /// former configuration unchanged.
 pub fn config_secret(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     name: &str,
     discovered: &Discovered<'_>,
     credentials: Option<&Credentials>,
@@ -263,14 +264,14 @@ pub fn config_secret(
         Some(Credentials::DataSource(source)) => pki::secret_text(source.as_bytes()),
         _ => None,
     };
-    let mut files = json!({"k0s.yaml": yaml(&config(wanted, discovered, source.as_deref())?)});
-    if wanted.probes_anonymously() {
+    let mut files = json!({"k0s.yaml": yaml(&config(desired, discovered, source.as_deref())?)});
+    if desired.probes_anonymously() {
         files["authentication.yaml"] = json!(yaml(&authentication()));
     }
-    if wanted.runs_nats() {
-        files["nats.conf"] = nats::config(wanted).into();
+    if desired.runs_nats() {
+        files["nats.conf"] = nats::config(desired).into();
     }
-    if let Some(policy) = wanted.spec.audit_policy() {
+    if let Some(policy) = desired.spec.audit_policy() {
         files["audit-policy.json"] = yaml(&policy).into();
     }
     let mut body = json!({"type": "Opaque", "immutable": true, "stringData": files});
@@ -280,10 +281,10 @@ pub fn config_secret(
             body["data"][format!("etcd-{file}")] = json!(text.as_ref().unwrap_or(content));
         }
     }
-    Ok(wanted.origin.secret(
+    Ok(desired.origin.secret(
         name,
         Component::ClusterConfig,
-        [(DYNAMIC_PART.to_owned(), dynamic_part(wanted).1)].into(),
+        [(DYNAMIC_PART.to_owned(), dynamic_part(desired).1)].into(),
         body,
     ))
 }

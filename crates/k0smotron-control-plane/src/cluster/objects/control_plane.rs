@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use super::config::Discovered;
 use super::template::Template;
 use super::{container, konnectivity, monitoring, nats, probes, script};
+use crate::cluster::model::desired::{DataVolume, Desired, canonical};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quantity;
-use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
 
 /// k0s gives files to the user of a component and then sets their mode (CHOWN, FOWNER), writes to files that belong to
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).
@@ -31,33 +31,33 @@ const MODE_KEY: u32 = 0o640;
 const MODE_CONFIG: u32 = 0o600;
 
 /// The claim templates of a new StatefulSet.
-pub fn claims(wanted: &Wanted<'_>) -> Vec<Value> {
-    let data = match &wanted.data {
-        DataVolume::Claim(spec) => Some(claim_template(&wanted.data_name, spec.clone())),
+pub fn claims(desired: &Desired<'_>) -> Vec<Value> {
+    let data = match &desired.data {
+        DataVolume::Claim(spec) => Some(claim_template(&desired.data_name, spec.clone())),
         DataVolume::EmptyDir | DataVolume::HostPath(_) => None,
     };
-    wanted.runs_nats().then(|| nats::claim(wanted)).into_iter().chain(data).collect()
+    desired.runs_nats().then(|| nats::claim(desired)).into_iter().chain(data).collect()
 }
 
 /// The StatefulSet with these claim templates and this pod template.
 pub fn stateful_set(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     replicas: i32,
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    set_of(wanted, Component::ControlPlane, replicas, claims, template)
+    set_of(desired, Component::ControlPlane, replicas, claims, template)
 }
 
 /// The same for the control plane or for etcd.
 pub(super) fn set_of(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     component: Component,
     replicas: i32,
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    let Wanted { origin, names, spec, .. } = wanted;
+    let Desired { origin, names, spec, .. } = desired;
     let (name, selector, deletes_claims) = match component {
         Component::Etcd => (names.etcd(), origin.etcd_selector(), spec.auto_delete_etcd_claims()),
         _ => (names.control_plane(), origin.control_plane_selector(), spec.auto_delete_claims()),
@@ -65,7 +65,7 @@ pub(super) fn set_of(
     let (service, policy) = match component {
         Component::Etcd => (names.etcd_peers(), "Parallel"),
         // No replica of NATS is Ready before most of them run.
-        _ if wanted.runs_nats() => (names.nats_peers(), "Parallel"),
+        _ if desired.runs_nats() => (names.nats_peers(), "Parallel"),
         _ => (String::new(), "OrderedReady"),
     };
     let claims = (component == Component::Etcd || !claims.is_empty()).then_some(claims);
@@ -111,84 +111,84 @@ pub fn sized_claim(name: &str, (size, class): (Quantity, Option<&str>)) -> Value
 
 /// The pod template. It follows from the spec and the static k0s configuration alone, so that nothing else restarts
 /// pods (H-28).
-pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret: &str) -> Value {
+pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secret: &str) -> Value {
     let (api, konnectivity) = discovered.ports;
-    let mut args = script::command(wanted);
+    let mut args = script::command(desired);
     args.extend(["k0smotron", "controller"].map(str::to_owned));
-    args.extend(wanted.flags.iter().cloned());
+    args.extend(desired.flags.iter().cloned());
     let mut mounts = vec![
-        json!({"name": wanted.data_name, "mountPath": "/var/lib/k0s"}),
+        json!({"name": desired.data_name, "mountPath": "/var/lib/k0s"}),
         json!({"name": "certs", "mountPath": "/run/k0smotron/pki", "readOnly": true}),
         json!({"name": "k0s-config", "mountPath": "/etc/k0s/k0s.yaml", "subPath": "k0s.yaml", "readOnly": true}),
     ];
-    if wanted.probes_anonymously() {
+    if desired.probes_anonymously() {
         mounts.push(json!({"name": "k0s-config", "mountPath": "/etc/k0s/authentication.yaml", "subPath": "authentication.yaml", "readOnly": true}));
     }
-    let storage = super::storage::attachment(wanted, config_secret);
+    let storage = super::storage::attachment(desired, config_secret);
     mounts.extend(storage.mounts);
     let mut ports = vec![
         json!({"name": "api", "containerPort": api, "protocol": "TCP"}),
         json!({"name": "konnectivity", "containerPort": konnectivity, "protocol": "TCP"}),
     ];
     ports.extend(storage.port);
-    mounts.push(json!({"name": wanted.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
-    mounts.push(json!({"name": wanted.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
-    if konnectivity::is_needed(wanted) {
-        mounts.push(json!({"name": wanted.names.own_volume("konnectivity"), "mountPath": "/var/lib/k0s/manifests/konnectivity", "readOnly": true}));
+    mounts.push(json!({"name": desired.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
+    mounts.push(json!({"name": desired.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
+    if konnectivity::is_needed(desired) {
+        mounts.push(json!({"name": desired.names.own_volume("konnectivity"), "mountPath": "/var/lib/k0s/manifests/konnectivity", "readOnly": true}));
     }
-    for volume in &wanted.volumes {
+    for volume in &desired.volumes {
         mounts.push(json!({"name": volume.name, "mountPath": volume.path, "readOnly": volume.read_only.then_some(true)}));
     }
     let low_port = api.min(konnectivity) < 1024;
     let sysctls = low_port.then(|| json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]));
     let mut capabilities = CAPABILITIES.to_vec();
     // These versions pass it on to the API server, and fail if they lack it, whatever the sysctl allows.
-    if api < 1024 && k0s::Feature::AnyEtcdCaName.in_version(&wanted.version) {
+    if api < 1024 && k0s::Feature::AnyEtcdCaName.in_version(&desired.version) {
         capabilities.push("NET_BIND_SERVICE");
     }
-    let (restart_at, _) = wanted.restart_at();
+    let (restart_at, _) = desired.restart_at();
     let mut template = clean(json!({
         "metadata": {
-            "labels": wanted.origin.control_plane_pod(),
+            "labels": desired.origin.control_plane_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
         },
         "spec": {
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
-            "serviceAccountName": wanted.spec.wanted_service_account(),
-            FORMER_SERVICE_ACCOUNT: wanted.spec.wanted_service_account(),
-            "imagePullSecrets": wanted.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
+            "serviceAccountName": desired.spec.desired_service_account(),
+            FORMER_SERVICE_ACCOUNT: desired.spec.desired_service_account(),
+            "imagePullSecrets": desired.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
             "terminationGracePeriodSeconds": 60,
             "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}, "sysctls": sysctls},
-            "affinity": affinity(&json!(wanted.origin.control_plane_selector())),
-            "topologySpreadConstraints": spread(wanted, &json!(wanted.origin.control_plane_selector())),
+            "affinity": affinity(&json!(desired.origin.control_plane_selector())),
+            "topologySpreadConstraints": spread(desired, &json!(desired.origin.control_plane_selector())),
             "containers": [{
                 "name": "controller",
-                "image": wanted.image,
+                "image": desired.image,
                 "terminationMessagePolicy": container::FROM_LOG,
                 "imagePullPolicy": "IfNotPresent",
                 "args": args,
                 "ports": ports,
-                "resources": wanted.spec.resources.as_ref().map(|resources| canonical(json!(resources))).filter(is_not_empty),
+                "resources": desired.spec.resources.as_ref().map(|resources| canonical(json!(resources))).filter(is_not_empty),
                 "securityContext": {
                     "allowPrivilegeEscalation": false,
                     "capabilities": {"drop": ["ALL"], "add": capabilities},
                 },
                 // Meanwhile the Service stops sending requests to the pod.
                 "lifecycle": {"preStop": {"exec": {"command": ["sleep", "3"]}}},
-                "startupProbe": probes::startup(wanted, api),
-                "readinessProbe": probes::readiness(wanted, api),
+                "startupProbe": probes::startup(desired, api),
+                "readinessProbe": probes::readiness(desired, api),
                 "livenessProbe": {"tcpSocket": {"port": api}, "periodSeconds": 20, "timeoutSeconds": 5, "failureThreshold": 6},
                 "volumeMounts": mounts,
             }],
-            "volumes": volumes(wanted, config_secret, storage.volume),
+            "volumes": volumes(desired, config_secret, storage.volume),
         },
     }));
-    monitoring::add_to(&mut template, wanted);
-    super::keyring::add_to(&mut template, wanted);
-    super::audit::add_to(&mut template, wanted);
-    super::restricted::add_to(&mut template, wanted);
-    super::eviction::add_to(&mut template, wanted);
+    monitoring::add_to(&mut template, desired);
+    super::keyring::add_to(&mut template, desired);
+    super::audit::add_to(&mut template, desired);
+    super::restricted::add_to(&mut template, desired);
+    super::eviction::add_to(&mut template, desired);
     template
 }
 
@@ -207,8 +207,8 @@ pub fn affinity(selector: &Value) -> Value {
 }
 
 /// The topology spread constraints of the spec. One without a selector would match no pod, so it gets this one.
-pub fn spread(wanted: &Wanted<'_>, selector: &Value) -> Option<Value> {
-    let constraints = &wanted.spec.topology_spread_constraints;
+pub fn spread(desired: &Desired<'_>, selector: &Value) -> Option<Value> {
+    let constraints = &desired.spec.topology_spread_constraints;
     let with_selector = constraints.iter().map(|constraint| {
         let mut value = canonical(json!(constraint));
         if constraint.label_selector.is_none() {
@@ -219,16 +219,17 @@ pub fn spread(wanted: &Wanted<'_>, selector: &Value) -> Option<Value> {
     (!constraints.is_empty()).then(|| with_selector.collect())
 }
 
-fn volumes(wanted: &Wanted<'_>, config_secret: &str, of_storage: Option<Value>) -> Vec<Value> {
+fn volumes(desired: &Desired<'_>, config_secret: &str, of_storage: Option<Value>) -> Vec<Value> {
     let mut volumes = Vec::new();
-    match &wanted.data {
-        DataVolume::EmptyDir => volumes.push(json!({"name": wanted.data_name, "emptyDir": {}})),
-        DataVolume::HostPath(path) => volumes
-            .push(json!({"name": wanted.data_name, "hostPath": {"path": path, "type": "DirectoryOrCreate"}})),
+    match &desired.data {
+        DataVolume::EmptyDir => volumes.push(json!({"name": desired.data_name, "emptyDir": {}})),
+        DataVolume::HostPath(path) => volumes.push(
+            json!({"name": desired.data_name, "hostPath": {"path": path, "type": "DirectoryOrCreate"}}),
+        ),
         DataVolume::Claim(_) => {}
     }
     let source = |purpose: CertificateType, certificate: &str, key: &str| {
-        json!({"secret": {"name": wanted.certificate_secret(purpose), "items": [
+        json!({"secret": {"name": desired.certificate_secret(purpose), "items": [
             {"key": "tls.crt", "path": certificate, "mode": MODE_CERTIFICATE},
             {"key": "tls.key", "path": key, "mode": MODE_KEY},
         ]}})
@@ -239,26 +240,26 @@ fn volumes(wanted: &Wanted<'_>, config_secret: &str, of_storage: Option<Value>) 
         source(CertificateType::Proxy, "front-proxy-ca.crt", "front-proxy-ca.key"),
     ]}}));
     let mut files = vec![json!({"key": "k0s.yaml", "path": "k0s.yaml", "mode": MODE_CONFIG})];
-    if wanted.probes_anonymously() {
+    if desired.probes_anonymously() {
         files.push(json!({"key": "authentication.yaml", "path": "authentication.yaml", "mode": MODE_PUBLIC}));
     }
     volumes.push(json!({"name": "k0s-config", "secret": {"secretName": config_secret, "items": files}}));
     volumes.extend(of_storage);
-    volumes.push(json!({"name": wanted.names.own_volume("telemetry"), "configMap": {"name": wanted.names.telemetry()}}));
+    volumes.push(json!({"name": desired.names.own_volume("telemetry"), "configMap": {"name": desired.names.telemetry()}}));
     // The address may become known when the pod already runs. The kubelet then adds the file to the volume.
-    let endpoint = json!({"name": wanted.names.endpoint(), "optional": true});
-    let name = wanted.names.own_volume("endpoint");
+    let endpoint = json!({"name": desired.names.endpoint(), "optional": true});
+    let name = desired.names.own_volume("endpoint");
     // The proxy shares this folder with a manifest that every cluster has. So k0s removes it from the workload cluster when
     // it is no longer there, which it would not do for a folder that is missing at its start.
-    volumes.push(match wanted.spec.routing() {
+    volumes.push(match desired.spec.routing() {
         None => json!({"name": name, "configMap": endpoint}),
         Some(_) => json!({"name": name, "projected": {"defaultMode": MODE_KEY, "sources": [
-            {"configMap": endpoint}, {"secret": {"name": wanted.names.worker_proxy()}},
+            {"configMap": endpoint}, {"secret": {"name": desired.names.worker_proxy()}},
         ]}}),
     });
-    if konnectivity::is_needed(wanted) {
-        volumes.push(json!({"name": wanted.names.own_volume("konnectivity"), "configMap": {"name": wanted.names.konnectivity()}}));
+    if konnectivity::is_needed(desired) {
+        volumes.push(json!({"name": desired.names.own_volume("konnectivity"), "configMap": {"name": desired.names.konnectivity()}}));
     }
-    volumes.extend(wanted.volumes.iter().map(|volume| volume.volume.clone()));
+    volumes.extend(desired.volumes.iter().map(|volume| volume.volume.clone()));
     volumes
 }

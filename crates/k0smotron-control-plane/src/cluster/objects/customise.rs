@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 
 use super::control_plane::FORMER_SERVICE_ACCOUNT;
 use super::sample;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::{COMPONENT, Component};
-use crate::cluster::model::wanted::Wanted;
 
 /// Kind and component of an object.
 pub type Target<'a> = (&'a str, &'a str);
@@ -48,19 +48,19 @@ pub(crate) fn target(object: &DynamicObject) -> Option<Target<'_>> {
 
 /// The patches for a target, with their paths in the spec.
 pub(crate) fn patches<'a>(
-    wanted: &Wanted<'a>,
+    desired: &Desired<'a>,
     target: Target<'a>,
 ) -> impl Iterator<Item = (String, &'a Patch)> {
-    let all = wanted.spec.patches.iter().enumerate();
+    let all = desired.spec.patches.iter().enumerate();
     let matching = all.filter(move |(_, patch)| (&*patch.target.kind, &*patch.target.component) == target);
     matching.map(|(index, patch)| (format!("spec.patches[{index}]"), patch))
 }
 
 /// The pod template for a target with its path in the spec, unless it has only pull secrets, which the generated one has.
-fn pod_template<'a>(wanted: &Wanted<'a>, target: Target<'_>) -> Option<(&'static str, &'a PodTemplate)> {
+fn pod_template<'a>(desired: &Desired<'a>, target: Target<'_>) -> Option<(&'static str, &'a PodTemplate)> {
     let (path, template) = match target {
-        CONTROL_PLANE => ("spec.podTemplate", wanted.spec.pod_template.as_ref()?),
-        ETCD => ("spec.storage.etcd.podTemplate", wanted.spec.etcd()?.pod_template.as_ref()?),
+        CONTROL_PLANE => ("spec.podTemplate", desired.spec.pod_template.as_ref()?),
+        ETCD => ("spec.storage.etcd.podTemplate", desired.spec.etcd()?.pod_template.as_ref()?),
         _ => return None,
     };
     let has_more = template.metadata.is_some()
@@ -69,26 +69,26 @@ fn pod_template<'a>(wanted: &Wanted<'a>, target: Target<'_>) -> Option<(&'static
 }
 
 /// The paths of all that changes an object, for messages; `None` if nothing does.
-pub(crate) fn sources(wanted: &Wanted<'_>, object: &DynamicObject) -> Option<String> {
+pub(crate) fn sources(desired: &Desired<'_>, object: &DynamicObject) -> Option<String> {
     let target = target(object)?;
-    let template = pod_template(wanted, target).map(|(path, _)| path.to_owned());
-    let all: Vec<_> = template.into_iter().chain(patches(wanted, target).map(|(path, _)| path)).collect();
+    let template = pod_template(desired, target).map(|(path, _)| path.to_owned());
+    let all: Vec<_> = template.into_iter().chain(patches(desired, target).map(|(path, _)| path)).collect();
     (!all.is_empty()).then(|| all.join(", "))
 }
 
 /// A digest of the changes of these targets, for [`super::inputs`]; `None` if there are none.
-pub(crate) fn digest(wanted: &Wanted<'_>, targets: &[Target<'_>]) -> Option<String> {
+pub(crate) fn digest(desired: &Desired<'_>, targets: &[Target<'_>]) -> Option<String> {
     let mut all = Vec::new();
     for target in targets {
-        all.extend(pod_template(wanted, *target).map(|(_, template)| json!(template)));
-        all.extend(patches(wanted, *target).map(|(_, patch)| json!(patch)));
+        all.extend(pod_template(desired, *target).map(|(_, template)| json!(template)));
+        all.extend(patches(desired, *target).map(|(_, patch)| json!(patch)));
     }
     (!all.is_empty()).then(|| k0s::digest(&json!(all)))
 }
 
 /// Applies all changes to a generated object.
-pub(crate) fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised, ValidationError> {
-    let (Some(target), Some(sources)) = (target(&generated), sources(wanted, &generated)) else {
+pub(crate) fn apply(desired: &Desired<'_>, generated: DynamicObject) -> Result<Customised, ValidationError> {
+    let (Some(target), Some(sources)) = (target(&generated), sources(desired, &generated)) else {
         return Ok(Customised { object: generated, restored: Vec::new() });
     };
     let error = |path: &str, why: String| {
@@ -99,18 +99,18 @@ pub(crate) fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Cus
         )
     };
     // The spec may not have passed validation.
-    if let Some(error) = wanted.spec.too_customised() {
+    if let Some(error) = desired.spec.too_customised() {
         return Err(error);
     }
     let mut operations_left = json_patch::MOST_OPERATIONS;
     let original = json!(generated);
     let mut changed = original.clone();
-    if let Some((path, template)) = pod_template(wanted, target) {
+    if let Some((path, template)) = pod_template(desired, target) {
         strategic::merge(&mut changed, &json!({"spec": {"template": template}}))
             .map_err(|why| error(path, why))?;
         guard::main_container_first(&mut changed, &original).map_err(|why| error(path, why))?;
     }
-    for (path, Patch { patch, .. }) in patches(wanted, target) {
+    for (path, Patch { patch, .. }) in patches(desired, target) {
         let applied = patch.parsed().and_then(|content| match patch.type_ {
             PatchType::Json => json_patch::apply(&mut changed, content, &mut operations_left),
             PatchType::Strategic => strategic::merge(&mut changed, &content),
@@ -138,21 +138,21 @@ pub(crate) fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Cus
 
 /// The pod template of a generated StatefulSet after all changes.
 pub(crate) fn template(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     target: Target<'_>,
     body: Value,
 ) -> Result<Value, ValidationError> {
-    if digest(wanted, &[target]).is_none() {
+    if digest(desired, &[target]).is_none() {
         return Ok(body);
     }
-    let mut set = apply(wanted, sample::stateful_set(wanted, target, body))?.object;
+    let mut set = apply(desired, sample::stateful_set(desired, target, body))?.object;
     Ok(set.data["spec"]["template"].take())
 }
 
 /// Applies all changes to an object of a plan. A StatefulSet there has its final pod template already, which may be the
 /// one that runs.
-pub(crate) fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
-    change_declared(wanted, object)?;
+pub(crate) fn declared(desired: &Desired<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
+    change_declared(desired, object)?;
     // Only now, because a patch may bring secrets of its own.
     if target(object) == Some(CONFIG) {
         super::readable_config::hide_secrets(object);
@@ -160,13 +160,13 @@ pub(crate) fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Resul
     Ok(())
 }
 
-fn change_declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
-    let Some(target) = target(object).filter(|_| sources(wanted, object).is_some()) else { return Ok(()) };
+fn change_declared(desired: &Desired<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
+    let Some(target) = target(object).filter(|_| sources(desired, object).is_some()) else { return Ok(()) };
     let mut generated = object.clone();
     let chosen = (target.0 == "StatefulSet").then(|| {
-        std::mem::replace(&mut generated.data["spec"]["template"], sample::template(wanted, target))
+        std::mem::replace(&mut generated.data["spec"]["template"], sample::template(desired, target))
     });
-    *object = apply(wanted, generated)?.object;
+    *object = apply(desired, generated)?.object;
     if let Some(chosen) = chosen {
         object.data["spec"]["template"] = chosen;
     }
@@ -174,9 +174,9 @@ fn change_declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<()
 }
 
 /// The text of this key of a generated ConfigMap after its patches.
-pub(crate) fn text(wanted: &Wanted<'_>, map: DynamicObject, key: &str) -> Result<String, ValidationError> {
-    let sources = sources(wanted, &map).unwrap_or_default();
-    let patched = apply(wanted, map)?.object;
+pub(crate) fn text(desired: &Desired<'_>, map: DynamicObject, key: &str) -> Result<String, ValidationError> {
+    let sources = sources(desired, &map).unwrap_or_default();
+    let patched = apply(desired, map)?.object;
     let text = patched.data["data"][key].as_str().map(str::to_owned);
     text.ok_or_else(|| ValidationError::new(sources, "", format!("must leave a text in the key {key}")))
 }

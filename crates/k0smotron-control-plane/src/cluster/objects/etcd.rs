@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_of, sized_claim, spread};
 use super::template::Template;
 use super::{container, owner_check, restricted, service};
+use crate::cluster::model::desired::{Desired, canonical};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quorum::QuorumRecovery;
 use crate::cluster::model::record::Record;
-use crate::cluster::model::wanted::{Wanted, canonical};
 
 /// A member with data on its volume starts with that. One without waits until the ConfigMap has a file for it, which
 /// says how to start. As it never starts without that file, it cannot create a second cluster (H-30).
@@ -37,68 +37,68 @@ const GROUP: i64 = 1001;
 const MODE_KEY: u32 = 0o640;
 
 /// The headless Service, for members: they must find each other before they are Ready.
-pub fn peer_service(wanted: &Wanted<'_>) -> DynamicObject {
-    let body = service::headless(&wanted.origin.etcd_selector(), &[("client", 2379), ("peer", 2380)]);
-    wanted.origin.object(("v1", "Service"), &wanted.names.etcd_peers(), Component::Etcd, body)
+pub fn peer_service(desired: &Desired<'_>) -> DynamicObject {
+    let body = service::headless(&desired.origin.etcd_selector(), &[("client", 2379), ("peer", 2380)]);
+    desired.origin.object(("v1", "Service"), &desired.names.etcd_peers(), Component::Etcd, body)
 }
 
 /// The Service for API servers. Its requests reach Ready pods only, so neither a member that is down nor a learner.
-pub fn client_service(wanted: &Wanted<'_>) -> DynamicObject {
+pub fn client_service(desired: &Desired<'_>) -> DynamicObject {
     let body = json!({"spec": {
         "type": "ClusterIP",
-        "selector": wanted.origin.etcd_selector(),
+        "selector": desired.origin.etcd_selector(),
         "ports": [{"name": "client", "port": 2379, "protocol": "TCP", "targetPort": 2379}],
     }});
-    wanted.origin.object(("v1", "Service"), &wanted.names.etcd_clients(), Component::Etcd, body)
+    desired.origin.object(("v1", "Service"), &desired.names.etcd_clients(), Component::Etcd, body)
 }
 
 /// The ConfigMap with the record of the members and the file of each member that may start without data.
-pub fn members(wanted: &Wanted<'_>, record: &Record) -> DynamicObject {
-    members_during(wanted, record, None)
+pub fn members(desired: &Desired<'_>, record: &Record) -> DynamicObject {
+    members_during(desired, record, None)
 }
 
 /// The same ConfigMap with the record of a quorum's recovery.
 pub(in crate::cluster) fn members_during(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     record: &Record,
     recovery: Option<&QuorumRecovery>,
 ) -> DynamicObject {
-    let mut data = record.files(&peers(wanted));
+    let mut data = record.files(&peers(desired));
     data.insert("members.json".to_owned(), recovery.map_or_else(|| record.text(), |it| it.text_with(record)));
-    wanted.origin.config_map(&wanted.names.etcd_members(), Component::Etcd, &json!(data))
+    desired.origin.config_map(&desired.names.etcd_members(), Component::Etcd, &json!(data))
 }
 
 /// The domain under which members find each other.
-pub fn peers(wanted: &Wanted<'_>) -> String {
-    wanted.names.etcd_peers()
+pub fn peers(desired: &Desired<'_>) -> String {
+    desired.names.etcd_peers()
 }
 
 /// The domain of the members in their certificates.
-pub fn domain(wanted: &Wanted<'_>) -> String {
-    format!("{}.{}.svc", wanted.names.etcd_peers(), wanted.origin.namespace)
+pub fn domain(desired: &Desired<'_>) -> String {
+    format!("{}.{}.svc", desired.names.etcd_peers(), desired.origin.namespace)
 }
 
 /// The claim templates of a new StatefulSet.
-pub fn claims(wanted: &Wanted<'_>) -> Vec<Value> {
-    vec![sized_claim("etcd-data", wanted.spec.etcd_volume())]
+pub fn claims(desired: &Desired<'_>) -> Vec<Value> {
+    vec![sized_claim("etcd-data", desired.spec.etcd_volume())]
 }
 
 /// The StatefulSet with these claim templates and this pod template.
 pub fn stateful_set(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     replicas: i32,
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    set_of(wanted, Component::Etcd, replicas, claims, template)
+    set_of(desired, Component::Etcd, replicas, claims, template)
 }
 
 /// The pod template. It does not depend on the number of members, because scaling must not restart pods (H-28).
-pub fn template(wanted: &Wanted<'_>) -> Value {
-    let from_go = wanted.origin.go.as_ref().and(wanted.spec.etcd());
+pub fn template(desired: &Desired<'_>) -> Value {
+    let from_go = desired.origin.go.as_ref().and(desired.spec.etcd());
     // The kubelet expands variables in it, as it does in Go's script.
-    let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(wanted)));
-    let check = restricted::check_access(wanted, "/var/lib/k0s/etcd /var/lib/k0s/etcd/member");
+    let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(desired)));
+    let check = restricted::check_access(desired, "/var/lib/k0s/etcd /var/lib/k0s/etcd/member");
     // A member talks only to other members.
     let script = container::without_proxy("*")
         + &check
@@ -106,43 +106,43 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
         + &prologue.unwrap_or_default()
         + SCRIPT;
     let mut args = vec![json!("/bin/sh"), json!("-ec"), json!(script), json!("etcd")];
-    args.extend(arguments(wanted).into_iter().map(Value::from));
+    args.extend(arguments(desired).into_iter().map(Value::from));
     let health = json!({"command": [
         "etcdctl", "--endpoints=https://127.0.0.1:2379", format!("--cacert={PKI}/ca.crt"),
         format!("--cert={PKI}/server.crt"), format!("--key={PKI}/server.key"), "endpoint", "health",
     ]});
     let pair = |purpose: CertificateType, name: &str| {
-        json!({"secret": {"name": wanted.certificate_secret(purpose), "items": [
+        json!({"secret": {"name": desired.certificate_secret(purpose), "items": [
             {"key": "tls.crt", "path": format!("{name}.crt")},
             {"key": "tls.key", "path": format!("{name}.key"), "mode": MODE_KEY},
         ]}})
     };
-    let [owner_volume, owner_mount] = owner_check::volume_of_etcd(wanted);
-    let (_, restart_at) = wanted.restart_at();
-    let resources = wanted.spec.etcd().and_then(|etcd| etcd.resources.as_ref());
+    let [owner_volume, owner_mount] = owner_check::volume_of_etcd(desired);
+    let (_, restart_at) = desired.restart_at();
+    let resources = desired.spec.etcd().and_then(|etcd| etcd.resources.as_ref());
     let mut template = clean(json!({
         "metadata": {
-            "labels": wanted.origin.etcd_pod(),
+            "labels": desired.origin.etcd_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
         },
         "spec": {
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
-            "serviceAccountName": wanted.spec.wanted_service_account(),
-            FORMER_SERVICE_ACCOUNT: wanted.spec.wanted_service_account(),
-            "imagePullSecrets": wanted.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
+            "serviceAccountName": desired.spec.desired_service_account(),
+            FORMER_SERVICE_ACCOUNT: desired.spec.desired_service_account(),
+            "imagePullSecrets": desired.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
             "securityContext": {"fsGroup": GROUP, "seccompProfile": {"type": "RuntimeDefault"}},
-            "affinity": affinity(&json!(wanted.origin.etcd_selector())),
-            "topologySpreadConstraints": spread(wanted, &json!(wanted.origin.etcd_selector())),
+            "affinity": affinity(&json!(desired.origin.etcd_selector())),
+            "topologySpreadConstraints": spread(desired, &json!(desired.origin.etcd_selector())),
             "containers": [{
                 "name": "etcd",
-                "image": wanted.etcd_image,
+                "image": desired.etcd_image,
                 "terminationMessagePolicy": container::FROM_LOG,
                 "imagePullPolicy": "IfNotPresent",
                 "command": args,
                 "env": [
                     {"name": "POD_NAME", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.name"}}},
-                    {"name": "PEERS", "value": peers(wanted)},
+                    {"name": "PEERS", "value": peers(desired)},
                 ],
                 "ports": [
                     {"name": "client", "containerPort": 2379, "protocol": "TCP"},
@@ -162,23 +162,23 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
             }],
             "volumes": [
                 {"name": "certs", "projected": {"sources": [
-                    {"secret": {"name": wanted.certificate_secret(CertificateType::Etcd), "items": [{"key": "tls.crt", "path": "ca.crt"}]}},
+                    {"secret": {"name": desired.certificate_secret(CertificateType::Etcd), "items": [{"key": "tls.crt", "path": "ca.crt"}]}},
                     pair(CertificateType::EtcdServer, "server"),
                     pair(CertificateType::EtcdPeer, "peer"),
                 ]}},
                 // Members with data must start although the ConfigMap may have been deleted (H-30).
-                {"name": "members", "configMap": {"name": wanted.names.etcd_members(), "optional": true}},
+                {"name": "members", "configMap": {"name": desired.names.etcd_members(), "optional": true}},
                 owner_volume,
             ],
         },
     }));
-    restricted::apply(&mut template, wanted);
+    restricted::apply(&mut template, desired);
     template
 }
 
 /// Arguments of etcd that are the same for every member. The data directory comes last, so that the arguments of the
 /// user cannot change it.
-fn arguments(wanted: &Wanted<'_>) -> Vec<String> {
+fn arguments(desired: &Desired<'_>) -> Vec<String> {
     let mut args: Vec<String> = [
         "--listen-peer-urls=https://0.0.0.0:2380",
         "--listen-client-urls=https://0.0.0.0:2379",
@@ -191,7 +191,7 @@ fn arguments(wanted: &Wanted<'_>) -> Vec<String> {
     .map(ToOwned::to_owned)
     .into();
     args.extend([
-        format!("--initial-cluster-token={}", wanted.origin.uid),
+        format!("--initial-cluster-token={}", desired.origin.uid),
         format!("--trusted-ca-file={PKI}/ca.crt"),
         format!("--cert-file={PKI}/server.crt"),
         format!("--key-file={PKI}/server.key"),
@@ -199,11 +199,11 @@ fn arguments(wanted: &Wanted<'_>) -> Vec<String> {
         format!("--peer-cert-file={PKI}/peer.crt"),
         format!("--peer-key-file={PKI}/peer.key"),
     ]);
-    if minor(&wanted.etcd_image).is_some_and(|version| version < (3, 6)) {
+    if minor(&desired.etcd_image).is_some_and(|version| version < (3, 6)) {
         // From version 3.6 on this is the default.
         args.push("--snapshot-count=10000".to_owned());
     }
-    args.extend(wanted.spec.etcd().into_iter().flat_map(|etcd| etcd.args.iter().cloned()));
+    args.extend(desired.spec.etcd().into_iter().flat_map(|etcd| etcd.args.iter().cloned()));
     args.push("--data-dir=/var/lib/k0s/etcd".to_owned());
     args
 }

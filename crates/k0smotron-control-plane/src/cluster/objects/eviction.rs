@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 
 /// cluster-autoscaler removes no node with an emptyDir that is not listed here.
 const SCRATCH: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
@@ -11,8 +11,8 @@ const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 
 /// Adds that to a pod template.
-pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
-    if matches!(wanted.storage.location(), Location::Pod | Location::Node) {
+pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
+    if matches!(desired.storage.location(), Location::Pod | Location::Node) {
         template["metadata"]["annotations"][SAFE_TO_EVICT] = json!("false");
         template["metadata"]["annotations"][DO_NOT_DISRUPT] = json!("true");
         // By default a pod is evicted when its node has been down for five minutes, and would be gone when that returns.
@@ -23,7 +23,7 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
     }
     let volumes = template["spec"]["volumes"].as_array().into_iter().flatten();
     let names = volumes.filter(|it| it["emptyDir"].is_object()).filter_map(|it| it["name"].as_str());
-    let scratch: Vec<_> = names.filter(|name| wanted.volumes.iter().all(|it| it.name != *name)).collect();
+    let scratch: Vec<_> = names.filter(|name| desired.volumes.iter().all(|it| it.name != *name)).collect();
     if !scratch.is_empty() {
         template["metadata"]["annotations"][SCRATCH] = scratch.join(",").into();
     }

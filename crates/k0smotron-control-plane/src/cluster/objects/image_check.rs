@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 
 use super::container::FROM_LOG;
 use super::restricted::LAUNCHER;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{SetFact, main_container};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// The limits of CPU and memory, which a quota may demand.
 const LIMITS: (&str, &str) = ("100m", "64Mi");
@@ -19,9 +19,14 @@ const LIMITS: (&str, &str) = ("100m", "64Mi");
 /// The pod for this template, and its variants for a namespace that refuses it. Their name follows from what they try, so the
 /// result for another image never counts. The pod runs on the node of the serving pod, which may have an older image under the
 /// same tag, and then has the new one at the restart.
-pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<&str>) -> Vec<DynamicObject> {
+pub fn pods(
+    desired: &Desired<'_>,
+    template: &Value,
+    live: &SetFact,
+    node: Option<&str>,
+) -> Vec<DynamicObject> {
     let (main, model) = (main_container(&template["spec"]), json!({"spec": {"template": template}}));
-    let script = if wanted.spec.is_restricted() { &format!("exec {LAUNCHER} true") } else { "true" };
+    let script = if desired.spec.is_restricted() { &format!("exec {LAUNCHER} true") } else { "true" };
     // The node may have no CPU left to request. Without any requests, the limits would count as such.
     let resources =
         json!({"requests": {"cpu": "0", "memory": "0"}, "limits": {"cpu": LIMITS.0, "memory": LIMITS.1}});
@@ -42,7 +47,7 @@ pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<
         }],
     }});
     let mut pod = auxiliary_pod::template(&model, "", own);
-    let name = format!("{}-{}", wanted.names.image_check(), k0s::digest(&pod["spec"]));
+    let name = format!("{}-{}", desired.names.image_check(), k0s::digest(&pod["spec"]));
     let anywhere = auxiliary_pod::variants(&pod, &model, LIMITS);
     // The kubelet would reject a pod that no longer selects its node.
     (pod["spec"]["nodeSelector"], pod["spec"]["affinity"]) = (Value::Null, Value::Null);
@@ -52,10 +57,10 @@ pub fn pods(wanted: &Wanted<'_>, template: &Value, live: &SetFact, node: Option<
         let mut map = |field: &str| serde_json::from_value(pod["metadata"][field].take()).unwrap_or_default();
         let (mut labels, annotations): (BTreeMap<_, _>, _) = (map("labels"), map("annotations"));
         // The manager watches pods by these.
-        labels.extend(wanted.origin.labels(Component::ControlPlane));
+        labels.extend(desired.origin.labels(Component::ControlPlane));
         // Without it, neither the Service nor the disruption budget selects the pod.
         labels.remove("cluster.x-k8s.io/control-plane");
-        wanted.origin.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
+        desired.origin.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
     };
     // A policy may demand a node selector, or forbid naming a node.
     auxiliary_pod::variants(&pod, &model, LIMITS).into_iter().chain(anywhere).map(object).collect()

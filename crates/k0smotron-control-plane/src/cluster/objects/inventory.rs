@@ -10,11 +10,11 @@ use reconcile::ObjectId;
 
 use super::config::{self, Discovered};
 use super::{etcd, konnectivity, manifests, monitoring, nats, policies, service};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
 use crate::cluster::model::facts::Object;
 use crate::cluster::model::labels::{COMPONENT, Component};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 
 /// A generated object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,16 +68,17 @@ pub struct Item {
 
 /// All parts in the order of their writes: what pods mount comes before their StatefulSet, and the spec is recorded
 /// when all that has succeeded. The kubeconfig comes before any pruning, because it may name a former Service.
-pub fn all(wanted: &Wanted<'_>) -> Vec<Item> {
+pub fn all(desired: &Desired<'_>) -> Vec<Item> {
     use Kind::{ConfigMap, NetworkPolicy, PodDisruptionBudget, Secret, Service, StatefulSet};
 
-    let (names, spec) = (&wanted.names, wanted.spec);
-    let (etcd, nats, policies) = (wanted.runs_etcd(), wanted.runs_nats(), spec.network_policies().is_some());
-    let mut all = vec![(Part::Service, Service, wanted.service_name(), true)];
+    let (names, spec) = (&desired.names, desired.spec);
+    let (etcd, nats, policies) =
+        (desired.runs_etcd(), desired.runs_nats(), spec.network_policies().is_some());
+    let mut all = vec![(Part::Service, Service, desired.service_name(), true)];
     all.extend(
-        wanted.storage.cas().iter().map(|it| (Part::Ca, Secret, wanted.certificate_secret(*it), true)),
+        desired.storage.cas().iter().map(|it| (Part::Ca, Secret, desired.certificate_secret(*it), true)),
     );
-    all.extend(ETCD_CERTIFICATES.map(|it| (Part::EtcdCertificate, Secret, it.secret(wanted), etcd)));
+    all.extend(ETCD_CERTIFICATES.map(|it| (Part::EtcdCertificate, Secret, it.secret(desired), etcd)));
     all.extend([
         (Part::DataRecord, ConfigMap, names.data_record(), needs_data_record(spec)),
         (Part::Telemetry, ConfigMap, names.telemetry(), true),
@@ -88,7 +89,7 @@ pub fn all(wanted: &Wanted<'_>) -> Vec<Item> {
         (Part::MetricsClient, Secret, names.metrics_client(), spec.is_monitored()),
         (Part::ConfigRevision, Secret, names.config_revision(""), true),
         (Part::WorkerProxy, Secret, names.worker_proxy(), spec.routing().is_some()),
-        (Part::Konnectivity, ConfigMap, names.konnectivity(), konnectivity::is_needed(wanted)),
+        (Part::Konnectivity, ConfigMap, names.konnectivity(), konnectivity::is_needed(desired)),
         (Part::EtcdPeers, Service, names.etcd_peers(), etcd),
         (Part::EtcdClients, Service, names.etcd_clients(), etcd),
         (Part::EtcdMembers, ConfigMap, names.etcd_members(), etcd),
@@ -111,8 +112,8 @@ pub fn needs_data_record(spec: &api::HostedControlPlaneSpec) -> bool {
 }
 
 /// Those that the spec needs.
-pub fn needed(wanted: &Wanted<'_>) -> impl Iterator<Item = Item> + use<> {
-    all(wanted).into_iter().filter(|item| item.is_needed)
+pub fn needed(desired: &Desired<'_>) -> impl Iterator<Item = Item> + use<> {
+    all(desired).into_iter().filter(|item| item.is_needed)
 }
 
 impl Item {
@@ -135,22 +136,22 @@ pub(in crate::cluster) fn is_config_revision(secret: &AnyObject) -> bool {
 
 impl Part {
     /// The object, if it follows from the spec and the address of the API alone.
-    pub fn build(self, wanted: &Wanted<'_>, discovered: Option<&Discovered<'_>>) -> Option<DynamicObject> {
+    pub fn build(self, desired: &Desired<'_>, discovered: Option<&Discovered<'_>>) -> Option<DynamicObject> {
         match self {
-            Self::Service => Some(service::service(wanted)),
-            Self::Telemetry => Some(manifests::telemetry(wanted)),
-            Self::Config => Some(config::config_map(wanted, discovered?)),
-            Self::Monitoring => monitoring::config_map(wanted, discovered?),
-            Self::Policy => policies::of_control_plane(wanted, discovered?.ports),
-            Self::EtcdPolicy => policies::of_etcd(wanted),
-            Self::Konnectivity => konnectivity::agents(wanted),
-            Self::EtcdPeers => Some(etcd::peer_service(wanted)),
-            Self::EtcdClients => Some(etcd::client_service(wanted)),
-            Self::NatsPeers => Some(nats::service(wanted)),
-            Self::Endpoint => Some(manifests::endpoint(wanted, discovered?.endpoint)),
-            Self::Budget => policies::budget_of_control_plane(wanted),
+            Self::Service => Some(service::service(desired)),
+            Self::Telemetry => Some(manifests::telemetry(desired)),
+            Self::Config => Some(config::config_map(desired, discovered?)),
+            Self::Monitoring => monitoring::config_map(desired, discovered?),
+            Self::Policy => policies::of_control_plane(desired, discovered?.ports),
+            Self::EtcdPolicy => policies::of_etcd(desired),
+            Self::Konnectivity => konnectivity::agents(desired),
+            Self::EtcdPeers => Some(etcd::peer_service(desired)),
+            Self::EtcdClients => Some(etcd::client_service(desired)),
+            Self::NatsPeers => Some(nats::service(desired)),
+            Self::Endpoint => Some(manifests::endpoint(desired, discovered?.endpoint)),
+            Self::Budget => policies::budget_of_control_plane(desired),
             Self::EtcdBudget => {
-                policies::budget_of_etcd(wanted, wanted.spec.etcd_replicas().try_into().ok()?)
+                policies::budget_of_etcd(desired, desired.spec.etcd_replicas().try_into().ok()?)
             }
             _ => None,
         }

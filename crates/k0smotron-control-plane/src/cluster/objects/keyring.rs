@@ -5,13 +5,13 @@ use pki::Keyring;
 use serde_json::{Value, json};
 
 use super::control_plane::MODE_PUBLIC;
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::desired::Desired;
 
 /// Annotation of a pod: the names of its keys.
 pub const KEYS: &str = "k0smotron.io/encryption-keys";
 
-pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
-    let Some(stamp) = &wanted.keys else { return };
+pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
+    let Some(stamp) = &desired.keys else { return };
     template["metadata"]["annotations"][KEYS] = json!(stamp);
     add_config_file(template, Keyring::CONFIG, KEYRING_IN_POD);
 }

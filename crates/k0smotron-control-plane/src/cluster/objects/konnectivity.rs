@@ -6,8 +6,8 @@ use kube::api::DynamicObject;
 use serde_json::json;
 
 use super::manifests::{documents, file_name};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// The image of all releases of k0s 1.34, and its tag.
 const IMAGE: (&str, &str) = ("quay.io/k0sproject/apiserver-network-proxy-agent", "v0.33.0");
@@ -16,16 +16,16 @@ const AGENT: &str = "konnectivity-agent";
 const SERVER: &str = "system:konnectivity-server";
 
 /// Whether the cluster needs them.
-pub fn is_needed(wanted: &Wanted<'_>) -> bool {
-    wanted.spec.routing().is_some()
-        && !Feature::KonnectivityAddress.in_version(&wanted.version)
-        && !k0s::is_disabled(&wanted.flags, "konnectivity-server")
+pub fn is_needed(desired: &Desired<'_>) -> bool {
+    desired.spec.routing().is_some()
+        && !Feature::KonnectivityAddress.in_version(&desired.version)
+        && !k0s::is_disabled(&desired.flags, "konnectivity-server")
 }
 
 /// The ConfigMap with their manifest, if the cluster needs it.
-pub fn agents(wanted: &Wanted<'_>) -> Option<DynamicObject> {
-    let routing = wanted.spec.routing().filter(|_| is_needed(wanted))?;
-    let config = &wanted.config;
+pub fn agents(desired: &Desired<'_>) -> Option<DynamicObject> {
+    let routing = desired.spec.routing().filter(|_| is_needed(desired))?;
+    let config = &desired.config;
     let name = config.in_repository(config.text("images.konnectivity.image").unwrap_or(IMAGE.0));
     let probe = |path: &str| json!({"httpGet": {"port": 8093, "path": path}, "initialDelaySeconds": 15, "timeoutSeconds": 15});
     let container = json!({
@@ -76,5 +76,5 @@ pub fn agents(wanted: &Wanted<'_>) -> Option<DynamicObject> {
         }}),
     ]);
     let files = json!({file_name(AGENT, &text): text});
-    Some(wanted.origin.config_map(&wanted.names.konnectivity(), Component::Ingress, &files))
+    Some(desired.origin.config_map(&desired.names.konnectivity(), Component::Ingress, &files))
 }

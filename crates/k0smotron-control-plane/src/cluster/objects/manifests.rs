@@ -3,29 +3,29 @@
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// Tells the workload cluster that k0smotron created it, and keeps autopilot from its controllers. k0s ignores the other
 /// files, which are for the start scripts.
-pub fn telemetry(wanted: &Wanted<'_>) -> DynamicObject {
+pub fn telemetry(desired: &Desired<'_>) -> DynamicObject {
     let mut files =
         json!({"configmap.yaml": in_kube_system("k0s-telemetry", &json!({"provider": "k0smotron"}))});
-    if k0s::Feature::AdmissionPolicies.in_version(&wanted.version) {
+    if k0s::Feature::AdmissionPolicies.in_version(&desired.version) {
         let text = documents(&k0s::workers_only_policy());
         files[file_name("autopilot", &text)] = text.as_str().into();
     }
-    let mut map = wanted.origin.config_map(&wanted.names.telemetry(), Component::Telemetry, &files);
-    super::owner_check::add_to(&mut map, wanted);
+    let mut map = desired.origin.config_map(&desired.names.telemetry(), Component::Telemetry, &files);
+    super::owner_check::add_to(&mut map, desired);
     map
 }
 
 /// Tells the workload cluster the address of its API.
-pub fn endpoint(wanted: &Wanted<'_>, endpoint: &Endpoint) -> DynamicObject {
+pub fn endpoint(desired: &Desired<'_>, endpoint: &Endpoint) -> DynamicObject {
     let data = json!({"apiServerHost": endpoint.host, "apiServerPort": endpoint.port.to_string()});
     let files = json!({"endpoint.yaml": in_kube_system("control-plane-endpoint", &data)});
-    wanted.origin.config_map(&wanted.names.endpoint(), Component::ControlPlane, &files)
+    desired.origin.config_map(&desired.names.endpoint(), Component::ControlPlane, &files)
 }
 
 /// The manifest of a ConfigMap in that namespace.

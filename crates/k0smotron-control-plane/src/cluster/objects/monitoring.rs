@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use super::config::Discovered;
 use super::customise;
 use super::manifests::yaml;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::{Component, clean};
-use crate::cluster::model::wanted::Wanted;
 
 const CONFIG: &str = "/etc/k0smotron/monitoring";
 const CERTIFICATE: &str = "/run/k0smotron/metrics";
@@ -28,16 +28,16 @@ done
 "#;
 
 /// The ConfigMap with the configuration of both, if metrics are collected.
-pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> Option<DynamicObject> {
-    wanted.spec.is_monitored().then(|| {
+pub fn config_map(desired: &Desired<'_>, discovered: &Discovered<'_>) -> Option<DynamicObject> {
+    desired.spec.is_monitored().then(|| {
         let data =
-            json!({"prometheus.yml": yaml(&prometheus(wanted, discovered)), "nginx.conf": nginx(discovered)});
-        wanted.origin.config_map(&wanted.names.monitoring(), Component::Monitoring, &data)
+            json!({"prometheus.yml": yaml(&prometheus(desired, discovered)), "nginx.conf": nginx(discovered)});
+        desired.origin.config_map(&desired.names.monitoring(), Component::Monitoring, &data)
     })
 }
 
-fn prometheus(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> Value {
-    let (cluster, namespace) = (&wanted.origin.name, &wanted.origin.namespace);
+fn prometheus(desired: &Desired<'_>, discovered: &Discovered<'_>) -> Value {
+    let (cluster, namespace) = (&desired.origin.name, &desired.origin.namespace);
     let components = [
         ("kube-apiserver", discovered.ports.0),
         ("kube-scheduler", 10259),
@@ -53,8 +53,9 @@ fn prometheus(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> Value {
         },
         "static_configs": components.map(target),
     })];
-    if wanted.runs_etcd() {
-        let members = format!("_client._tcp.{}.{namespace}.svc.{}", wanted.names.etcd_peers(), wanted.domain);
+    if desired.runs_etcd() {
+        let members =
+            format!("_client._tcp.{}.{namespace}.svc.{}", desired.names.etcd_peers(), desired.domain);
         let label = |name: &str, value: &str| json!({"target_label": name, "replacement": value});
         jobs.push(json!({
             "job_name": "k0smotron_etcd_metrics",
@@ -63,7 +64,7 @@ fn prometheus(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> Value {
                 "ca_file": format!("{ETCD_CLIENT}/ca.crt"),
                 "cert_file": format!("{ETCD_CLIENT}/tls.crt"),
                 "key_file": format!("{ETCD_CLIENT}/tls.key"),
-                "server_name": format!("{}.{namespace}.svc", wanted.names.etcd_peers()),
+                "server_name": format!("{}.{namespace}.svc", desired.names.etcd_peers()),
             },
             // The members come from DNS, because a change of their number must not restart this pod.
             "dns_sd_configs": [{"names": [members]}],
@@ -107,17 +108,17 @@ http {{
 }
 
 /// Adds the sidecars to the pod template of the control plane, if metrics are collected.
-pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
-    let Some([prometheus_image, proxy_image]) = &wanted.monitoring_images else { return };
+pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
+    let Some([prometheus_image, proxy_image]) = &desired.monitoring_images else { return };
     let [config, certificate, data] =
-        ["monitoring", "metrics-client", "metrics"].map(|name| wanted.names.own_volume(name));
+        ["monitoring", "metrics-client", "metrics"].map(|name| desired.names.own_volume(name));
     let read_only = |name: &str, path: &str| json!({"name": name, "mountPath": path, "readOnly": true});
     let mut mounts = vec![
         read_only(&config, CONFIG),
         read_only(&certificate, CERTIFICATE),
         json!({"name": data, "mountPath": "/prometheus"}),
     ];
-    mounts.extend(wanted.runs_etcd().then(|| read_only("etcd-client", ETCD_CLIENT)));
+    mounts.extend(desired.runs_etcd().then(|| read_only("etcd-client", ETCD_CLIENT)));
     let prometheus = [
         "prometheus",
         &format!("--config.file={CONFIG}/prometheus.yml"),
@@ -133,8 +134,8 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
     ];
     // Optional, because the API must start without them.
     let volumes = [
-        json!({"name": config, "configMap": {"name": wanted.names.monitoring(), "optional": true}}),
-        json!({"name": certificate, "secret": {"secretName": wanted.names.metrics_client(), "optional": true}}),
+        json!({"name": config, "configMap": {"name": desired.names.monitoring(), "optional": true}}),
+        json!({"name": certificate, "secret": {"secretName": desired.names.metrics_client(), "optional": true}}),
         json!({"name": data, "emptyDir": {}}),
     ];
     for (list, more) in [("containers", &containers[..]), ("volumes", &volumes)] {
@@ -147,7 +148,7 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
         "prometheus.io/port": METRICS_PORT.to_string(),
         "prometheus.io/path": "/metrics",
         // Both read their configuration only at their start.
-        "k0smotron.io/monitoring-patches": customise::digest(wanted, &[customise::MONITORING]),
+        "k0smotron.io/monitoring-patches": customise::digest(desired, &[customise::MONITORING]),
     }));
     json_patch::merge(&mut template["metadata"]["annotations"], &annotations);
 }

@@ -8,9 +8,9 @@ use serde_json::Value;
 
 use super::control_plane::sized_claim;
 use super::{secrets, service};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::storage::{Source, Storage};
-use crate::cluster::model::wanted::Wanted;
 
 /// The name of the claim template.
 pub(crate) const CLAIM: &str = "nats-data";
@@ -23,9 +23,9 @@ pub(crate) const FILES: &str = "/run/k0smotron/nats";
 const MOST_COPIES: i32 = 5;
 
 /// The data source of kine.
-pub(crate) fn data_source(wanted: &Wanted<'_>) -> String {
+pub(crate) fn data_source(desired: &Desired<'_>) -> String {
     let embedded = format!("nats://?serverConfig={FILES}/nats.conf");
-    match wanted.spec.effective_replicas().min(MOST_COPIES) {
+    match desired.spec.effective_replicas().min(MOST_COPIES) {
         1 => embedded,
         // k0s elects a leader among its controllers only if it finds `noEmbed`. kine reads no options of a second address.
         copies => format!("{embedded}&replicas={copies},nats://unused?&noEmbed"),
@@ -34,7 +34,7 @@ pub(crate) fn data_source(wanted: &Wanted<'_>) -> String {
 
 /// The configuration of the server. A write is on the disk before it is acknowledged, as with etcd. Without a limit for
 /// files, NATS derives one from the space that is free at its start, and a half-full volume would exceed that.
-pub(crate) fn config(wanted: &Wanted<'_>) -> String {
+pub(crate) fn config(desired: &Desired<'_>) -> String {
     let own = format!(
         "server_name: $HOSTNAME
 host: 127.0.0.1
@@ -43,7 +43,7 @@ jetstream {{ store_dir: {DATA:?}, sync_interval: always, max_file_store: 1TB }}
 "
     );
     let (set, domain, replicas) =
-        (wanted.names.control_plane(), domain(wanted), wanted.spec.effective_replicas().min(MOST_MEMBERS));
+        (desired.names.control_plane(), domain(desired), desired.spec.effective_replicas().min(MOST_MEMBERS));
     if replicas == 1 {
         return own;
     }
@@ -60,8 +60,8 @@ jetstream {{ store_dir: {DATA:?}, sync_interval: always, max_file_store: 1TB }}
     )
 }
 
-fn domain(wanted: &Wanted<'_>) -> String {
-    format!("{}.{}.svc", wanted.names.nats_peers(), wanted.origin.namespace)
+fn domain(desired: &Desired<'_>) -> String {
+    format!("{}.{}.svc", desired.names.nats_peers(), desired.origin.namespace)
 }
 
 /// The name of the Secret with the certificate of the replicas, if the spec has several.
@@ -71,19 +71,19 @@ pub fn secret_name(spec: &api::HostedControlPlaneSpec, cluster: &str) -> Option<
 }
 
 /// A new such Secret. Its CA signs nothing else, so only the replicas can connect to each other.
-pub(crate) fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
+pub(crate) fn secret(desired: &Desired<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
     let ca = pki::generate_ca(CaKind::Nats, KeyKind::EcdsaP256, now)?;
-    let pair = Ca::from_pair(&ca)?.issue(&pki::nats_peer(&domain(wanted)), now)?;
-    Ok(secrets::pair_with_ca(wanted, name, &pair, ca.certificate.as_bytes()))
+    let pair = Ca::from_pair(&ca)?.issue(&pki::nats_peer(&domain(desired)), now)?;
+    Ok(secrets::pair_with_ca(desired, name, &pair, ca.certificate.as_bytes()))
 }
 
 /// The headless Service: replicas must find each other before they are Ready.
-pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
-    let body = service::headless(&wanted.origin.control_plane_selector(), &[("cluster", NATS_PORT)]);
-    wanted.origin.object(("v1", "Service"), &wanted.names.nats_peers(), Component::Nats, body)
+pub(crate) fn service(desired: &Desired<'_>) -> DynamicObject {
+    let body = service::headless(&desired.origin.control_plane_selector(), &[("cluster", NATS_PORT)]);
+    desired.origin.object(("v1", "Service"), &desired.names.nats_peers(), Component::Nats, body)
 }
 
 /// The claim template.
-pub(crate) fn claim(wanted: &Wanted<'_>) -> Value {
-    sized_claim(CLAIM, wanted.spec.nats_volume())
+pub(crate) fn claim(desired: &Desired<'_>) -> Value {
+    sized_claim(CLAIM, desired.spec.nats_volume())
 }

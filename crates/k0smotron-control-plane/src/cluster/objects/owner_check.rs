@@ -10,9 +10,9 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::{inventory, nats};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 
 /// The file on the volume, and the key in the ConfigMap. Both begin with `<id> <namespace>/<name>`. In the ConfigMap, `any`
 /// follows if the id does not matter.
@@ -38,11 +38,11 @@ fn lines(folder: &str, volume: &str, database: &str) -> String {
 }
 
 /// The lines for the start script of k0s, if its pod has the database on a PVC.
-pub(super) fn in_control_plane(wanted: &Wanted<'_>) -> String {
+pub(super) fn in_control_plane(desired: &Desired<'_>) -> String {
     const FOLDER: &str = "/var/lib/k0s/manifests/k0s-telemetry";
-    if wanted.runs_etcd() || wanted.storage.location() != Location::Claims {
+    if desired.runs_etcd() || desired.storage.location() != Location::Claims {
         String::new()
-    } else if wanted.runs_nats() {
+    } else if desired.runs_nats() {
         lines(FOLDER, nats::DATA, "jetstream")
     } else {
         lines(FOLDER, k0s::names::DATA_DIR, "db")
@@ -55,28 +55,28 @@ pub(super) fn in_etcd() -> String {
 }
 
 /// The volume that they need, and its mount.
-pub(super) fn volume_of_etcd(wanted: &Wanted<'_>) -> [Value; 2] {
+pub(super) fn volume_of_etcd(desired: &Desired<'_>) -> [Value; 2] {
     [
-        json!({"name": VOLUME, "configMap": {"name": wanted.names.telemetry(), "optional": true}}),
+        json!({"name": VOLUME, "configMap": {"name": desired.names.telemetry(), "optional": true}}),
         json!({"name": VOLUME, "mountPath": IN_ETCD, "readOnly": true}),
     ]
 }
 
 /// What a cluster's data is known by, without the versions.
-pub(in crate::cluster) fn mark(wanted: &Wanted<'_>) -> DataMark {
-    DataMark { id: wanted.mark_id.clone(), network: Network::of(&wanted.config), ..DataMark::default() }
+pub(in crate::cluster) fn mark(desired: &Desired<'_>) -> DataMark {
+    DataMark { id: desired.mark_id.clone(), network: Network::of(&desired.config), ..DataMark::default() }
 }
 
 /// Adds to the ConfigMap what the pods expect, and the mark for Snapshots and for the time when the PVCs are lost.
-pub(super) fn add_to(map: &mut DynamicObject, wanted: &Wanted<'_>) {
-    let (origin, has_claims) = (&wanted.origin, wanted.storage.location() == Location::Claims);
+pub(super) fn add_to(map: &mut DynamicObject, desired: &Desired<'_>) {
+    let (origin, has_claims) = (&desired.origin, desired.storage.location() == Location::Claims);
     if has_claims {
         let any = if origin.reuses_volumes() { " any" } else { "" };
         map.data["data"][FILE] =
-            format!("{} {}/{}{any}\n", wanted.mark_id, origin.namespace, origin.name).into();
+            format!("{} {}/{}{any}\n", desired.mark_id, origin.namespace, origin.name).into();
     }
-    if has_claims || inventory::needs_data_record(wanted.spec) {
-        map.annotations_mut().insert(DATA_MARK.to_owned(), json!(mark(wanted)).to_string());
+    if has_claims || inventory::needs_data_record(desired.spec) {
+        map.annotations_mut().insert(DATA_MARK.to_owned(), json!(mark(desired)).to_string());
     }
 }
 

@@ -8,22 +8,22 @@ use k0s::quorum;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// The policy of the control plane pods, which listen at these ports for the API and for konnectivity.
-pub fn of_control_plane(wanted: &Wanted<'_>, ports: (u16, u16)) -> Option<DynamicObject> {
-    let settings = wanted.spec.network_policies()?;
-    let selector = wanted.origin.control_plane_selector();
+pub fn of_control_plane(desired: &Desired<'_>, ports: (u16, u16)) -> Option<DynamicObject> {
+    let settings = desired.spec.network_policies()?;
+    let selector = desired.origin.control_plane_selector();
     let clients = settings.api_from.as_ref().map(|peers| {
-        let managers = namespaces(wanted.manager_namespace.iter().chain(&wanted.api_client_namespaces));
+        let managers = namespaces(desired.manager_namespace.iter().chain(&desired.api_client_namespaces));
         peers.iter().map(|peer| json!(peer)).chain(managers).chain([pods(&selector)]).collect()
     });
     let mut rules = vec![rule(&[ports.0, ports.1], clients)];
-    rules.extend(wanted.runs_nats().then(|| rule(&[NATS_PORT], Some(vec![pods(&selector)]))));
-    rules.extend(wanted.spec.is_monitored().then(|| rule(&[METRICS_PORT], None)));
+    rules.extend(desired.runs_nats().then(|| rule(&[NATS_PORT], Some(vec![pods(&selector)]))));
+    rules.extend(desired.spec.is_monitored().then(|| rule(&[METRICS_PORT], None)));
     let mut policy =
-        policy(wanted, &wanted.names.control_plane(), Component::ControlPlane, &selector, &rules);
+        policy(desired, &desired.names.control_plane(), Component::ControlPlane, &selector, &rules);
     if settings.api_from.is_some() {
         reconcile::stored_differently(&mut policy);
     }
@@ -31,15 +31,15 @@ pub fn of_control_plane(wanted: &Wanted<'_>, ports: (u16, u16)) -> Option<Dynami
 }
 
 /// The policy of the etcd pods.
-pub fn of_etcd(wanted: &Wanted<'_>) -> Option<DynamicObject> {
-    wanted.spec.network_policies().filter(|_| wanted.runs_etcd())?;
-    let selector = wanted.origin.etcd_selector();
-    let mut clients = vec![pods(&selector), pods(&wanted.origin.control_plane_selector())];
-    clients.extend(namespaces(wanted.manager_namespace.iter()));
+pub fn of_etcd(desired: &Desired<'_>) -> Option<DynamicObject> {
+    desired.spec.network_policies().filter(|_| desired.runs_etcd())?;
+    let selector = desired.origin.etcd_selector();
+    let mut clients = vec![pods(&selector), pods(&desired.origin.control_plane_selector())];
+    clients.extend(namespaces(desired.manager_namespace.iter()));
     let jobs = [(snapshot_jobs::LABEL.to_owned(), "true".to_owned())].into();
-    clients.extend(wanted.spec.backup.is_some().then(|| pods(&jobs)));
+    clients.extend(desired.spec.backup.is_some().then(|| pods(&jobs)));
     let rules = [rule(&[2379], Some(clients)), rule(&[2380], Some(vec![pods(&selector)]))];
-    Some(policy(wanted, &wanted.names.etcd(), Component::Etcd, &selector, &rules))
+    Some(policy(desired, &desired.names.etcd(), Component::Etcd, &selector, &rules))
 }
 
 fn pods(labels: &BTreeMap<String, String>) -> Value {
@@ -57,7 +57,7 @@ fn rule(ports: &[u16], from: Option<Vec<Value>>) -> Value {
 }
 
 fn policy(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     name: &str,
     component: Component,
     selector: &BTreeMap<String, String>,
@@ -65,37 +65,37 @@ fn policy(
 ) -> DynamicObject {
     let spec =
         json!({"podSelector": {"matchLabels": selector}, "policyTypes": ["Ingress"], "ingress": rules});
-    wanted.origin.object(("networking.k8s.io/v1", "NetworkPolicy"), name, component, json!({"spec": spec}))
+    desired.origin.object(("networking.k8s.io/v1", "NetworkPolicy"), name, component, json!({"spec": spec}))
 }
 
 /// The budget of the control plane. A single pod needs none, because that would only block drains.
-pub fn budget_of_control_plane(wanted: &Wanted<'_>) -> Option<DynamicObject> {
+pub fn budget_of_control_plane(desired: &Desired<'_>) -> Option<DynamicObject> {
     let spec = json!({
-        "selector": {"matchLabels": wanted.origin.control_plane_selector()},
+        "selector": {"matchLabels": desired.origin.control_plane_selector()},
         "maxUnavailable": 1,
         "unhealthyPodEvictionPolicy": "AlwaysAllow",
     });
-    let helps = wanted.spec.effective_replicas() > 1;
-    helps.then(|| budget(wanted, &wanted.names.control_plane(), Component::ControlPlane, &spec))?
+    let helps = desired.spec.effective_replicas() > 1;
+    helps.then(|| budget(desired, &desired.names.control_plane(), Component::ControlPlane, &spec))?
 }
 
 /// The budget of an etcd with so many voting members. It counts these and not the replicas of the StatefulSet, which
 /// differ while a member is added or replaced.
-pub fn budget_of_etcd(wanted: &Wanted<'_>, members: usize) -> Option<DynamicObject> {
+pub fn budget_of_etcd(desired: &Desired<'_>, members: usize) -> Option<DynamicObject> {
     let spec = json!({
-        "selector": {"matchLabels": wanted.origin.etcd_selector()},
+        "selector": {"matchLabels": desired.origin.etcd_selector()},
         "minAvailable": quorum(members).max(members.saturating_sub(1)),
         "unhealthyPodEvictionPolicy": "IfHealthyBudget",
     });
-    (members > 1).then(|| budget(wanted, &wanted.names.etcd(), Component::Etcd, &spec))?
+    (members > 1).then(|| budget(desired, &desired.names.etcd(), Component::Etcd, &spec))?
 }
 
 /// The budget that refuses each eviction of the pods with the database, except that of a removed member.
-pub fn budget_of_only_copy(wanted: &Wanted<'_>, removed: Option<String>) -> Option<DynamicObject> {
-    let (name, component, selector) = if wanted.runs_etcd() {
-        (wanted.names.etcd(), Component::Etcd, wanted.origin.etcd_selector())
+pub fn budget_of_only_copy(desired: &Desired<'_>, removed: Option<String>) -> Option<DynamicObject> {
+    let (name, component, selector) = if desired.runs_etcd() {
+        (desired.names.etcd(), Component::Etcd, desired.origin.etcd_selector())
     } else {
-        (wanted.names.control_plane(), Component::ControlPlane, wanted.origin.control_plane_selector())
+        (desired.names.control_plane(), Component::ControlPlane, desired.origin.control_plane_selector())
     };
     let others = removed.map(
         |pod| json!([{"key": "statefulset.kubernetes.io/pod-name", "operator": "NotIn", "values": [pod]}]),
@@ -105,10 +105,10 @@ pub fn budget_of_only_copy(wanted: &Wanted<'_>, removed: Option<String>) -> Opti
         "maxUnavailable": 0,
         "unhealthyPodEvictionPolicy": "IfHealthyBudget",
     });
-    budget(wanted, &name, component, &spec)
+    budget(desired, &name, component, &spec)
 }
 
-fn budget(wanted: &Wanted<'_>, name: &str, component: Component, spec: &Value) -> Option<DynamicObject> {
+fn budget(desired: &Desired<'_>, name: &str, component: Component, spec: &Value) -> Option<DynamicObject> {
     let kind = ("policy/v1", "PodDisruptionBudget");
-    wanted.spec.has_budgets().then(|| wanted.origin.object(kind, name, component, json!({"spec": spec})))
+    desired.spec.has_budgets().then(|| desired.origin.object(kind, name, component, json!({"spec": spec})))
 }

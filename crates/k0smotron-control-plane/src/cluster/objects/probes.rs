@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::desired::Desired;
 
 /// Seconds between two probes, seconds until one has failed, and failures until the pod counts as not ready.
 type Timing = (i32, i32, i32);
@@ -37,13 +37,13 @@ const READINESS: Probe = Probe {
 };
 
 /// The startup probe.
-pub fn startup(wanted: &Wanted<'_>, api: u16) -> Value {
-    render(wanted.probes_anonymously(), api, &STARTUP)
+pub fn startup(desired: &Desired<'_>, api: u16) -> Value {
+    render(desired.probes_anonymously(), api, &STARTUP)
 }
 
 /// The readiness probe.
-pub fn readiness(wanted: &Wanted<'_>, api: u16) -> Value {
-    render(wanted.probes_anonymously(), api, &READINESS)
+pub fn readiness(desired: &Desired<'_>, api: u16) -> Value {
+    render(desired.probes_anonymously(), api, &READINESS)
 }
 
 fn render(anonymous: bool, api: u16, probe: &Probe) -> Value {

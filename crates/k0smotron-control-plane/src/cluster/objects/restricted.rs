@@ -8,8 +8,8 @@ use k0s::names::{DATA_DIR, RUN_DIR};
 use serde_json::{Value, json};
 
 use super::nats;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SetFact, list};
-use crate::cluster::model::wanted::Wanted;
 
 /// Annotation of a Cluster: the IDs for its namespace, which count while that cannot be read. Restricted pods have it too.
 pub const POD_USER: &str = "k0smotron.io/pod-user";
@@ -45,9 +45,9 @@ const SHARE_SQLITE: &str = r#"  umask 027
 "#;
 
 /// The user of the pods, if they are restricted.
-pub fn user(wanted: &Wanted<'_>) -> Option<PodUser> {
-    let recorded = || wanted.origin.annotations.get(POD_USER).and_then(|text| PodUser::parse(text));
-    wanted.spec.is_restricted().then(|| recorded().unwrap_or_default())
+pub fn user(desired: &Desired<'_>) -> Option<PodUser> {
+    let recorded = || desired.origin.annotations.get(POD_USER).and_then(|text| PodUser::parse(text));
+    desired.spec.is_restricted().then(|| recorded().unwrap_or_default())
 }
 
 /// Whether the pod template of a StatefulSet is restricted.
@@ -61,8 +61,8 @@ pub fn user_in(template: &Value) -> Option<&str> {
 }
 
 /// Makes all containers of a pod template run as that user, without capabilities.
-pub fn apply(template: &mut Value, wanted: &Wanted<'_>) {
-    let Some(ids @ PodUser { user, group }) = user(wanted) else { return };
+pub fn apply(template: &mut Value, desired: &Desired<'_>) {
+    let Some(ids @ PodUser { user, group }) = user(desired) else { return };
     let pod = json!({"runAsNonRoot": true, "runAsUser": user, "runAsGroup": group, "fsGroup": group});
     let changes =
         json!({"metadata": {"annotations": {POD_USER: ids.to_string()}}, "spec": {"securityContext": pod}});
@@ -77,13 +77,13 @@ pub fn apply(template: &mut Value, wanted: &Wanted<'_>) {
 }
 
 /// The same for the control plane, with the directories that k0s must be able to write.
-pub(super) fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
-    if !wanted.spec.is_restricted() {
+pub(super) fn add_to(template: &mut Value, desired: &Desired<'_>) {
+    if !desired.spec.is_restricted() {
         return;
     }
-    apply(template, wanted);
+    apply(template, desired);
     // Its sockets, and a copy of the configuration with the password of the database, do not belong on the data volume.
-    let run = wanted.names.own_volume("run");
+    let run = desired.names.own_volume("run");
     let mut added = vec![json!({"name": run, "mountPath": OWN_RUN_DIR})];
     // The container runtime would create the parent of a mount point for root alone. The kubelet creates a subPath with
     // the group and the mode of its volume.
@@ -92,7 +92,7 @@ pub(super) fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
         let path = format!("{DATA_DIR}/{folder}");
         let below = || list(mounts).filter_map(|mount| mount["mountPath"].as_str()?.strip_prefix(&path));
         if below().any(|rest| rest.starts_with('/')) && !below().any(|rest| ["", "/"].contains(&rest)) {
-            added.push(json!({"name": wanted.data_name, "mountPath": path, "subPath": folder}));
+            added.push(json!({"name": desired.data_name, "mountPath": path, "subPath": folder}));
         }
     }
     if let Some(mounts) = mounts.as_array_mut() {
@@ -104,29 +104,29 @@ pub(super) fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
 }
 
 /// The start script of k0s for such a pod. Unlike `/run`, its emptyDir outlives the container.
-pub(super) fn script(wanted: &Wanted<'_>, script: &str) -> String {
+pub(super) fn script(desired: &Desired<'_>, script: &str) -> String {
     let folders = format!("{DATA_DIR} {DATA_DIR}/db {DATA_DIR}/pki {0} {0}/jetstream", nats::DATA);
-    let share = with_sqlite(wanted, SHARE_SQLITE);
+    let share = with_sqlite(desired, SHARE_SQLITE);
     let moved = script
         .replace(&format!("{RUN_DIR}/"), &format!("{OWN_RUN_DIR}/"))
         .replace(&format!("{RUN_DIR}."), &format!("{OWN_RUN_DIR}/k0s."));
-    format!("{}rm -rf {OWN_RUN_DIR}/*\n{share}{moved}", check_access(wanted, &folders))
+    format!("{}rm -rf {OWN_RUN_DIR}/*\n{share}{moved}", check_access(desired, &folders))
 }
 
 /// The lines for a pod with root in a cluster that may have been restricted before.
-pub(super) fn after_way_back(wanted: &Wanted<'_>) -> String {
-    let is_back = !wanted.spec.is_restricted() && wanted.origin.annotations.contains_key(POD_USER);
-    if is_back { with_sqlite(wanted, CLOSE_SQLITE) } else { String::new() }
+pub(super) fn after_way_back(desired: &Desired<'_>) -> String {
+    let is_back = !desired.spec.is_restricted() && desired.origin.annotations.contains_key(POD_USER);
+    if is_back { with_sqlite(desired, CLOSE_SQLITE) } else { String::new() }
 }
 
-fn with_sqlite(wanted: &Wanted<'_>, lines: &str) -> String {
-    if wanted.storage.is_in_pod() { format!("(\n{FIND_SQLITE}{lines})\n") } else { String::new() }
+fn with_sqlite(desired: &Desired<'_>, lines: &str) -> String {
+    if desired.storage.is_in_pod() { format!("(\n{FIND_SQLITE}{lines})\n") } else { String::new() }
 }
 
 /// The lines that end a restricted pod which cannot use one of these folders. Without them, data that it cannot read would
 /// count as lost (H-136).
-pub(super) fn check_access(wanted: &Wanted<'_>, folders: &str) -> String {
-    if !wanted.spec.is_restricted() {
+pub(super) fn check_access(desired: &Desired<'_>, folders: &str) -> String {
+    if !desired.spec.is_restricted() {
         return String::new();
     }
     format!(

@@ -5,9 +5,9 @@ use api::hosted::{Gateway, Ingress, ParentRef};
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::routes::{Host, Port, Routes, TLS_ROUTE};
-use crate::cluster::model::wanted::Wanted;
 
 /// An Ingress or a TLSRoute.
 pub struct Route<'a> {
@@ -29,10 +29,10 @@ pub enum Kind<'a> {
 
 /// The routes for the address in use, and for the one that is being tried. If both need the same object, it gets the
 /// host names of both and the newer settings. `with_former`: they keep the host names that they have.
-pub fn wanted_routes<'a>(wanted: &Wanted<'a>, observed: &'a Routes, with_former: bool) -> Vec<Route<'a>> {
-    let specs = observed.next.as_deref().into_iter().chain([wanted.spec]);
+pub fn desired_routes<'a>(desired: &Desired<'a>, observed: &'a Routes, with_former: bool) -> Vec<Route<'a>> {
+    let specs = observed.next.as_deref().into_iter().chain([desired.spec]);
     let mut all: Vec<Route<'a>> = Vec::new();
-    for new in specs.flat_map(|spec| routes_of(spec, wanted, observed)) {
+    for new in specs.flat_map(|spec| routes_of(spec, desired, observed)) {
         match all.iter_mut().find(|route| route.name == new.name) {
             Some(route) => route.add(&new.hosts),
             None => all.push(new),
@@ -45,7 +45,10 @@ pub fn wanted_routes<'a>(wanted: &Wanted<'a>, observed: &'a Routes, with_former:
         route.hosts.retain(|host| !observed.forbidden.contains(&host.name));
         // JSON patches find those in use by their index.
         let in_use = |host: &Host| {
-            wanted.spec.routing().is_some_and(|it| [it.api_host, it.konnectivity_host].contains(&&*host.name))
+            desired
+                .spec
+                .routing()
+                .is_some_and(|it| [it.api_host, it.konnectivity_host].contains(&&*host.name))
         };
         route.hosts.sort_by_cached_key(|host| (!in_use(host), host.clone()));
     }
@@ -56,7 +59,7 @@ pub fn wanted_routes<'a>(wanted: &Wanted<'a>, observed: &'a Routes, with_former:
 
 fn routes_of<'a>(
     spec: &'a HostedControlPlaneSpec,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     observed: &'a Routes,
 ) -> Vec<Route<'a>> {
     let Some(routing) = spec.routing() else { return Vec::new() };
@@ -64,11 +67,11 @@ fn routes_of<'a>(
         .map(|(port, name)| Host { port, name: name.to_owned() });
     match (&spec.ingress, &spec.gateway, &observed.tls_route_version) {
         (Some(ingress), ..) if ingress.deploy != Some(false) => {
-            vec![Route { name: wanted.names.ingress(), hosts: hosts.into(), kind: Kind::Ingress(ingress) }]
+            vec![Route { name: desired.names.ingress(), hosts: hosts.into(), kind: Kind::Ingress(ingress) }]
         }
         (None, Some(gateway), Some(version)) => {
             let route = |host: Host| Route {
-                name: wanted.names.tls_route(host.port.name()),
+                name: desired.names.tls_route(host.port.name()),
                 kind: Kind::Tls(gateway, host.port, version),
                 hosts: vec![host],
             };
@@ -88,49 +91,54 @@ impl Route<'_> {
     }
 
     /// The object.
-    pub fn object(&self, wanted: &Wanted<'_>) -> DynamicObject {
+    pub fn object(&self, desired: &Desired<'_>) -> DynamicObject {
         match self.kind {
-            Kind::Ingress(settings) => self.ingress(wanted, settings),
-            Kind::Tls(settings, port, version) => self.tls_route(wanted, settings, port, version),
+            Kind::Ingress(settings) => self.ingress(desired, settings),
+            Kind::Tls(settings, port, version) => self.tls_route(desired, settings, port, version),
         }
     }
 
     /// It has no `tls`, because that would make the ingress controller terminate TLS.
-    fn ingress(&self, wanted: &Wanted<'_>, settings: &Ingress) -> DynamicObject {
+    fn ingress(&self, desired: &Desired<'_>, settings: &Ingress) -> DynamicObject {
         let rule = |host: &Host| {
-            let service = json!({"name": wanted.service_name(), "port": {"name": host.port.name()}});
+            let service = json!({"name": desired.service_name(), "port": {"name": host.port.name()}});
             let path = json!({"path": "/", "pathType": "Prefix", "backend": {"service": service}});
             json!({"host": host.name, "http": {"paths": [path]}})
         };
         let class = settings.class_name.as_ref().filter(|class| !class.is_empty());
         let body = json!({"spec": {"ingressClassName": class, "rules": self.hosts.iter().map(rule).collect::<Value>()}});
-        let mut annotations = wanted.origin.service_annotations();
+        let mut annotations = desired.origin.service_annotations();
         annotations.extend(settings.annotations.clone());
-        let labels = wanted.origin.labels(Component::Ingress);
-        wanted.origin.object_with(("networking.k8s.io/v1", "Ingress"), &self.name, labels, annotations, body)
+        let labels = desired.origin.labels(Component::Ingress);
+        desired.origin.object_with(("networking.k8s.io/v1", "Ingress"), &self.name, labels, annotations, body)
     }
 
     /// An apply replaces its lists as a whole, so they contain the defaults of the Gateway API.
-    fn tls_route(&self, wanted: &Wanted<'_>, settings: &Gateway, port: Port, version: &str) -> DynamicObject {
+    fn tls_route(
+        &self,
+        desired: &Desired<'_>,
+        settings: &Gateway,
+        port: Port,
+        version: &str,
+    ) -> DynamicObject {
         let parent = |parent: &ParentRef| {
             let group = parent.group.clone().or(Some(TLS_ROUTE.0.to_owned()));
             let kind = parent.kind.clone().or(Some("Gateway".to_owned()));
             json!(ParentRef { group, kind, ..parent.clone() })
         };
         let port = match port {
-            Port::Api => wanted.spec.api_port(),
-            Port::Konnectivity => wanted.spec.konnectivity_port(),
+            Port::Api => desired.spec.api_port(),
+            Port::Konnectivity => desired.spec.konnectivity_port(),
         };
-        let service =
-            json!({"group": "", "kind": "Service", "name": wanted.service_name(), "port": port, "weight": 1});
+        let service = json!({"group": "", "kind": "Service", "name": desired.service_name(), "port": port, "weight": 1});
         let body = json!({"spec": {
             "parentRefs": settings.parent_refs.iter().map(parent).collect::<Value>(),
             "hostnames": self.hosts.iter().map(|host| host.name.as_str()).collect::<Value>(),
             "rules": [{"backendRefs": [service]}],
         }});
         let mut labels = settings.labels.clone();
-        labels.extend(wanted.origin.labels(Component::Ingress));
-        wanted.origin.object_with(
+        labels.extend(desired.origin.labels(Component::Ingress));
+        desired.origin.object_with(
             (version, TLS_ROUTE.1),
             &self.name,
             labels,

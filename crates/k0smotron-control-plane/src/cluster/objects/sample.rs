@@ -7,13 +7,13 @@ use super::config::Discovered;
 use super::customise::{self, Target};
 use super::template::{INPUTS, Template};
 use super::{control_plane, etcd};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// Builds something for that address.
-pub fn with_address<T>(wanted: &Wanted<'_>, build: impl FnOnce(&Discovered<'_>) -> T) -> T {
-    let ports = (wanted.spec.api_port(), wanted.spec.konnectivity_port());
+pub fn with_address<T>(desired: &Desired<'_>, build: impl FnOnce(&Discovered<'_>) -> T) -> T {
+    let ports = (desired.spec.api_port(), desired.spec.konnectivity_port());
     let endpoint = Endpoint { host: "192.0.2.1".to_owned(), port: ports.0, node: None };
     build(&Discovered {
         endpoint: &endpoint,
@@ -25,12 +25,12 @@ pub fn with_address<T>(wanted: &Wanted<'_>, build: impl FnOnce(&Discovered<'_>) 
 }
 
 /// The generated pod template of one of the two StatefulSets.
-pub fn template(wanted: &Wanted<'_>, target: Target<'_>) -> Value {
+pub fn template(desired: &Desired<'_>, target: Target<'_>) -> Value {
     if target == customise::ETCD {
-        return etcd::template(wanted);
+        return etcd::template(desired);
     }
-    let config = wanted.names.config_revision("trial");
-    with_address(wanted, |discovered| control_plane::template(wanted, discovered, &config))
+    let config = desired.names.config_revision("trial");
+    with_address(desired, |discovered| control_plane::template(desired, discovered, &config))
 }
 
 /// It has an annotation as every real one has, because a JSON patch can add only to a map that exists.
@@ -39,10 +39,10 @@ pub fn as_new(body: Value) -> Template {
 }
 
 /// One of the two StatefulSets as a new cluster gets it, with this pod template.
-pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> DynamicObject {
+pub fn stateful_set(desired: &Desired<'_>, target: Target<'_>, body: Value) -> DynamicObject {
     let (component, replicas, claims) = match target {
-        customise::ETCD => (Component::Etcd, wanted.spec.etcd_replicas(), etcd::claims(wanted)),
-        _ => (Component::ControlPlane, wanted.spec.effective_replicas(), control_plane::claims(wanted)),
+        customise::ETCD => (Component::Etcd, desired.spec.etcd_replicas(), etcd::claims(desired)),
+        _ => (Component::ControlPlane, desired.spec.effective_replicas(), control_plane::claims(desired)),
     };
-    control_plane::set_of(wanted, component, replicas, &claims, &as_new(body))
+    control_plane::set_of(desired, component, replicas, &claims, &as_new(body))
 }

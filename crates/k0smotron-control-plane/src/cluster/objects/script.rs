@@ -6,9 +6,9 @@ use k0s::{Stacks, Version};
 use serde_json::{Value, json};
 
 use super::{container, customise, hurry, nats, owner_check, restricted, storage, tuning};
+use crate::cluster::model::desired::{DataVolume, Desired};
 use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::{DataVolume, Wanted};
 
 /// Copies the CAs to where k0s expects them. `server.*` are deleted, so that k0s issues them again for the names in the
 /// current configuration. k0s issues its other certificates at each start anyway, for one year.
@@ -57,14 +57,14 @@ pub const HAS_DATA: &str = "has-data";
 const GUARD_START: &str = "if [ -e /var/lib/k0s/manifests/k0s-telemetry/has-data ]";
 
 /// Only the pod can see that its volume is empty, and it may start while no manager runs (H-73).
-pub fn guard(wanted: &Wanted<'_>) -> Option<String> {
-    let is_empty = if wanted.storage.is_in_pod() && !wanted.loses_data_with_its_pod() {
-        if has_usual_database(wanted) {
+pub fn guard(desired: &Desired<'_>) -> Option<String> {
+    let is_empty = if desired.storage.is_in_pod() && !desired.loses_data_with_its_pod() {
+        if has_usual_database(desired) {
             "[ ! -e /var/lib/k0s/db/state.db ]"
         } else {
             "[ ! -e /var/lib/k0s/db ] && [ ! -e /var/lib/k0s/pki ]"
         }
-    } else if wanted.runs_nats() && wanted.spec.effective_replicas() == 1 {
+    } else if desired.runs_nats() && desired.spec.effective_replicas() == 1 {
         // One of several replicas must be able to join again without data.
         &format!("! ls -A {} | grep -qv -e lost+found -e k0smotron-owner", nats::DATA)
     } else {
@@ -76,35 +76,35 @@ pub fn guard(wanted: &Wanted<'_>) -> Option<String> {
 }
 
 /// Whether nothing can have moved the sqlite file.
-fn has_usual_database(wanted: &Wanted<'_>) -> bool {
+fn has_usual_database(desired: &Desired<'_>) -> bool {
     let moves_it = |flag: &k0s::Flag<'_>| matches!(flag.name, "--data-dir" | "--config" | "-c");
-    wanted.spec.backend() == Backend::Sqlite
-        && wanted.origin.go.is_none()
-        && wanted.spec.patches.is_empty()
-        && wanted.config.get("storage.kine").is_none()
-        && !k0s::flags(&wanted.spec.control_plane_flags).iter().any(moves_it)
+    desired.spec.backend() == Backend::Sqlite
+        && desired.origin.go.is_none()
+        && desired.spec.patches.is_empty()
+        && desired.config.get("storage.kine").is_none()
+        && !k0s::flags(&desired.spec.control_plane_flags).iter().any(moves_it)
 }
 
 /// Makes a stored template without the hold, whose k0s may be older than the wanted one, safe for a restored database.
-pub(in crate::cluster) fn add_hold(wanted: &Wanted<'_>, template: &mut Value) {
+pub(in crate::cluster) fn add_hold(desired: &Desired<'_>, template: &mut Value) {
     if template["spec"]["containers"][0]["args"][0] == "/bin/sh"
         && let Some(Value::String(script)) = template.pointer_mut(SCRIPT)
         && !Stacks::are_held_by(script)
     {
-        script.insert_str(0, &hold(wanted, None));
+        script.insert_str(0, &hold(desired, None));
     }
 }
 
-fn hold(wanted: &Wanted<'_>, version: Option<&Version>) -> String {
+fn hold(desired: &Desired<'_>, version: Option<&Version>) -> String {
     // Such a database never outlives its manifests.
-    if wanted.spec.backend() == Backend::Sqlite
-        && wanted.loses_data_with_its_pod()
-        && wanted.spec.mounts.is_empty()
+    if desired.spec.backend() == Backend::Sqlite
+        && desired.loses_data_with_its_pod()
+        && desired.spec.mounts.is_empty()
     {
         return String::new();
     }
-    let network_provider = Some(wanted.config.network_provider());
-    Stacks { version, arguments: &wanted.flags, network_provider, own_etcd: false }
+    let network_provider = Some(desired.config.network_provider());
+    Stacks { version, arguments: &desired.flags, network_provider, own_etcd: false }
         .hold("/var/lib/k0s", "k0s")
 }
 
@@ -119,20 +119,20 @@ pub fn found_no_data(pod: &Object<PodFact>) -> bool {
 }
 
 /// The script.
-fn generated(wanted: &Wanted<'_>) -> String {
-    let (guard, hold) = (guard(wanted).unwrap_or_default(), hold(wanted, Some(&wanted.version)));
-    let remove_stale = if matches!(wanted.data, DataVolume::EmptyDir) { "" } else { REMOVE_STALE };
+fn generated(desired: &Desired<'_>) -> String {
+    let (guard, hold) = (guard(desired).unwrap_or_default(), hold(desired, Some(&desired.version)));
+    let remove_stale = if matches!(desired.data, DataVolume::EmptyDir) { "" } else { REMOVE_STALE };
     // k0s runs kine as this user, or as root if the image lacks it.
-    let chown = if wanted.runs_nats() && !wanted.spec.is_restricted() {
+    let chown = if desired.runs_nats() && !desired.spec.is_restricted() {
         &format!("chown -R kube-apiserver {} || true\n", nats::DATA)
     } else {
         ""
     };
-    let way_back = restricted::after_way_back(wanted);
-    let report = [REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat();
-    let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
-    let tuning = tuning::lines(wanted);
-    let owner = owner_check::in_control_plane(wanted);
+    let way_back = restricted::after_way_back(desired);
+    let report = [REPORT, hurry::lines(&desired.version), END_OF_REPORT].concat();
+    let exec = if desired.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
+    let tuning = tuning::lines(desired);
+    let owner = owner_check::in_control_plane(desired);
     format!("{guard}{owner}{COPY_CAS}{remove_stale}{hold}{way_back}{chown}{tuning}{report}{exec}k0s \"$@\"\n")
 }
 
@@ -141,26 +141,29 @@ fn limited_exec() -> String {
 }
 
 /// The command that runs the script. One that a patch has replaced needs the hold and the time limit too.
-pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
-    let mut script = wanted.script.clone().unwrap_or_else(|| generated(wanted));
+pub fn command(desired: &Desired<'_>) -> Vec<String> {
+    let mut script = desired.script.clone().unwrap_or_else(|| generated(desired));
     if !Stacks::are_held_by(&script) {
-        script.insert_str(0, &hold(wanted, Some(&wanted.version)));
+        script.insert_str(0, &hold(desired, Some(&desired.version)));
     }
-    if wanted.origin.go.is_some() {
-        let lines =
-            takeover::hosted::prologue(&wanted.origin.name, &wanted.spec.control_plane_flags, &wanted.flags);
+    if desired.origin.go.is_some() {
+        let lines = takeover::hosted::prologue(
+            &desired.origin.name,
+            &desired.spec.control_plane_flags,
+            &desired.flags,
+        );
         // The kubelet would expand variables in them.
         script.insert_str(0, &lines.replace('$', "$$"));
     }
-    if wanted.spec.is_restricted() {
-        script = restricted::script(wanted, &script);
+    if desired.spec.is_restricted() {
+        script = restricted::script(desired, &script);
     }
-    if wanted.runs_etcd() {
-        script.insert_str(0, &container::without_proxy(&storage::etcd_host(wanted)));
+    if desired.runs_etcd() {
+        script.insert_str(0, &container::without_proxy(&storage::etcd_host(desired)));
     }
-    let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(&limited_exec());
+    let lacks_limit = desired.loses_data_with_its_pod() && !script.contains(&limited_exec());
     let limit = TIME_LIMIT.into_iter().filter(|_| lacks_limit);
-    let launcher = wanted.spec.is_restricted().then_some(restricted::LAUNCHER);
+    let launcher = desired.spec.is_restricted().then_some(restricted::LAUNCHER);
     limit.chain(launcher).chain(["/bin/sh", "-ec", &script]).map(str::to_owned).collect()
 }
 
@@ -173,14 +176,14 @@ pub fn restarts_itself(set: &Object<SetFact>) -> bool {
 
 /// The script after its patches, if they change it. In the pod template it has a revision, and rolls out like any other
 /// change, which the content of a ConfigMap would not.
-pub fn patched(wanted: &Wanted<'_>) -> Result<Option<String>, ValidationError> {
+pub fn patched(desired: &Desired<'_>) -> Result<Option<String>, ValidationError> {
     const KEY: &str = "k0smotron-entrypoint.sh";
-    if customise::patches(wanted, customise::ENTRYPOINT).next().is_none() {
+    if customise::patches(desired, customise::ENTRYPOINT).next().is_none() {
         return Ok(None);
     }
-    let (name, script) = (format!("kmc-entrypoint-{}-config", wanted.origin.name), generated(wanted));
-    let map = wanted.origin.config_map(&name, Component::Entrypoint, &json!({KEY: script}));
-    let patched = customise::text(wanted, map, KEY)?;
+    let (name, script) = (format!("kmc-entrypoint-{}-config", desired.origin.name), generated(desired));
+    let map = desired.origin.config_map(&name, Component::Entrypoint, &json!({KEY: script}));
+    let patched = customise::text(desired, map, KEY)?;
     // The kubelet would expand variables in it.
     Ok((patched != script).then(|| patched.replace('$', "$$")))
 }

@@ -13,17 +13,17 @@ use pki::{PemPair, SecretBytes};
 use serde_json::json;
 use workload::keys::{pair_data, secret_body};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::labels::{Component, Origin};
-use crate::cluster::model::wanted::Wanted;
 
 /// Annotation of a generated CA: the CAs are copied for kept PVCs at once, and not only at a rollout or the deletion.
 /// Stored CAs without it do not get it, so that a manager upgrade writes nothing.
 pub(in crate::cluster) const KEEP_WITH_DATA: &str = "k0smotron.io/keep-with-data";
 
 /// The Secret of a CA, or of the key pair for service accounts.
-pub(in crate::cluster) fn ca(wanted: &Wanted<'_>, ca: CertificateType, keys: &PemPair) -> DynamicObject {
-    let mut secret = pair(wanted, &wanted.certificate_secret(ca), keys, None);
+pub(in crate::cluster) fn ca(desired: &Desired<'_>, ca: CertificateType, keys: &PemPair) -> DynamicObject {
+    let mut secret = pair(desired, &desired.certificate_secret(ca), keys, None);
     secret.annotations_mut().insert(KEEP_WITH_DATA.to_owned(), "true".to_owned());
     secret
 }
@@ -59,20 +59,20 @@ pub(in crate::cluster) fn as_owner(claim: &Object<ClaimFact>) -> OwnerReference 
 }
 
 /// A Secret with a certificate (or public key) and its private key.
-pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<&str>) -> DynamicObject {
-    secret(wanted, name, Component::Certificates, &pair_data(pair), issued_for, BTreeMap::new())
+pub fn pair(desired: &Desired<'_>, name: &str, pair: &PemPair, issued_for: Option<&str>) -> DynamicObject {
+    secret(desired, name, Component::Certificates, &pair_data(pair), issued_for, BTreeMap::new())
 }
 
 /// The same with the certificate of its CA.
-pub fn pair_with_ca(wanted: &Wanted<'_>, name: &str, pair: &PemPair, ca: &[u8]) -> DynamicObject {
+pub fn pair_with_ca(desired: &Desired<'_>, name: &str, pair: &PemPair, ca: &[u8]) -> DynamicObject {
     let mut data = vec![("ca.crt", ca)];
     data.extend(pair_data(pair));
-    secret(wanted, name, Component::Certificates, &data, None, BTreeMap::new())
+    secret(desired, name, Component::Certificates, &data, None, BTreeMap::new())
 }
 
 /// The Secret with the certificate of the proxy on workers, and with its manifest.
 pub fn worker_proxy(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     pair: &PemPair,
     (file, manifest): &(String, String),
     issued_for: &str,
@@ -80,23 +80,23 @@ pub fn worker_proxy(
     let mut data = vec![(file.as_str(), manifest.as_bytes())];
     data.extend(pair_data(pair));
     let place = [(super::worker_proxy::NAMESPACE.to_owned(), workload::KUBE_SYSTEM.to_owned())].into();
-    secret(wanted, &wanted.names.worker_proxy(), Component::Ingress, &data, Some(issued_for), place)
+    secret(desired, &desired.names.worker_proxy(), Component::Ingress, &data, Some(issued_for), place)
 }
 
 /// The Secret with the kubeconfig.
 pub fn kubeconfig(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     text: &SecretBytes,
     issued_for: &str,
 ) -> anyhow::Result<DynamicObject> {
-    let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
+    let metadata = desired.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
     let parsed =
-        wanted.spec.hosting_kubeconfig().map(|_| pki::Kubeconfig::parse(text.expose())).transpose()?;
+        desired.spec.hosting_kubeconfig().map(|_| pki::Kubeconfig::parse(text.expose())).transpose()?;
     let mut data = Vec::from_iter(parsed.as_ref().map(|parsed| (KUBECONFIG_CA_KEY, &parsed.ca[..])));
     data.push((SECRET_KEY_VALUE, text.expose()));
-    let name = &wanted.names.secret("kubeconfig");
+    let name = &desired.names.secret("kubeconfig");
     let mut object =
-        secret(wanted, name, Component::Kubeconfig, &data, Some(issued_for), metadata.annotations);
+        secret(desired, name, Component::Kubeconfig, &data, Some(issued_for), metadata.annotations);
     if let Some(labels) = &mut object.metadata.labels {
         let ours = std::mem::replace(labels, metadata.labels);
         labels.extend(ours);
@@ -105,13 +105,18 @@ pub fn kubeconfig(
 }
 
 /// A Secret in which the controller records a text for itself.
-pub(in crate::cluster) fn record(wanted: &Wanted<'_>, name: &str, key: &str, text: String) -> DynamicObject {
+pub(in crate::cluster) fn record(
+    desired: &Desired<'_>,
+    name: &str,
+    key: &str,
+    text: String,
+) -> DynamicObject {
     let body = json!({"type": "Opaque", "data": {key: ByteString(text.into_bytes())}});
-    wanted.origin.secret(name, Component::ControlPlane, BTreeMap::new(), body)
+    desired.origin.secret(name, Component::ControlPlane, BTreeMap::new(), body)
 }
 
 fn secret(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     name: &str,
     component: Component,
     data: &[(&str, &[u8])],
@@ -119,5 +124,5 @@ fn secret(
     mut annotations: BTreeMap<String, String>,
 ) -> DynamicObject {
     let body = secret_body(data, issued_for, &mut annotations);
-    wanted.origin.secret(name, component, annotations, body)
+    desired.origin.secret(name, component, annotations, body)
 }

@@ -6,17 +6,17 @@ use api::hosted::ServiceType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, ServiceFact};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::wanted::Wanted;
 
 /// The Service. Cluster IPs, and node ports that the API server has chosen, are not set, so that they stay as they are.
-pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
-    let spec = wanted.spec.service.clone().unwrap_or_default();
-    let type_ = wanted.spec.service_type();
+pub(crate) fn service(desired: &Desired<'_>) -> DynamicObject {
+    let spec = desired.spec.service.clone().unwrap_or_default();
+    let type_ = desired.spec.service_type();
     let port = |name: &str, number: u16| {
         let mut port = json!({"name": name, "port": number, "protocol": "TCP", "targetPort": number});
-        if wanted.node_ports_are_chosen() {
+        if desired.node_ports_are_chosen() {
             port["targetPort"] = json!(name);
         } else if type_ == ServiceType::NodePort {
             port["nodePort"] = json!(number);
@@ -27,8 +27,8 @@ pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
     let outside = type_ != ServiceType::ClusterIp;
     let body = json!({"spec": {
         "type": type_,
-        "selector": wanted.origin.control_plane_selector(),
-        "ports": [port("api", wanted.spec.api_port()), port("konnectivity", wanted.spec.konnectivity_port())],
+        "selector": desired.origin.control_plane_selector(),
+        "ports": [port("api", desired.spec.api_port()), port("konnectivity", desired.spec.konnectivity_port())],
         "loadBalancerClass": spec.load_balancer_class.filter(|class| balanced && !class.is_empty()),
         "loadBalancerSourceRanges": Some(spec.load_balancer_source_ranges).filter(|all| balanced && !all.is_empty()),
         "externalTrafficPolicy": spec.external_traffic_policy.filter(|_| outside),
@@ -36,10 +36,10 @@ pub(crate) fn service(wanted: &Wanted<'_>) -> DynamicObject {
         "ipFamilies": Some(spec.ip_families).filter(|all| !all.is_empty()),
     }});
     let mut labels: BTreeMap<_, _> = spec.labels;
-    labels.extend(wanted.origin.labels(Component::ControlPlane));
-    let mut annotations = wanted.origin.service_annotations();
+    labels.extend(desired.origin.labels(Component::ControlPlane));
+    let mut annotations = desired.origin.service_annotations();
     annotations.extend(spec.annotations);
-    wanted.origin.object_with(("v1", "Service"), &wanted.service_name(), labels, annotations, body)
+    desired.origin.object_with(("v1", "Service"), &desired.service_name(), labels, annotations, body)
 }
 
 /// The body of a headless Service with these ports, which also has the pods that are not Ready.

@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 
 use super::control_plane::MODE_PUBLIC;
 use super::nats;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::storage::{ETCD_FILES, Storage};
-use crate::cluster::model::wanted::Wanted;
 
 /// `spec.storage` of k0s.
-pub fn config(wanted: &Wanted<'_>, source: Option<&str>) -> Value {
+pub fn config(desired: &Desired<'_>, source: Option<&str>) -> Value {
     let etcd = |endpoints: Value, prefix: &str, tls: bool| {
         let mut cluster = json!({"endpoints": endpoints, "etcdPrefix": prefix});
         for (field, file) in
@@ -21,15 +21,15 @@ pub fn config(wanted: &Wanted<'_>, source: Option<&str>) -> Value {
         json!({"type": "etcd", "etcd": {"externalCluster": cluster}})
     };
     let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
-    let (namespace, name) = (&wanted.origin.namespace, &wanted.origin.name);
-    match wanted.storage {
+    let (namespace, name) = (&desired.origin.namespace, &desired.origin.name);
+    match desired.storage {
         Storage::ManagedEtcd => {
-            etcd(json!([format!("https://{}:2379", etcd_host(wanted))]), wanted.origin.etcd_prefix(), true)
+            etcd(json!([format!("https://{}:2379", etcd_host(desired))]), desired.origin.etcd_prefix(), true)
         }
         Storage::ExternalEtcd(external) => {
             etcd(json!(external.endpoints), &external.prefix_of(namespace, name), external.secret().is_some())
         }
-        Storage::EmbeddedNats => kine(&nats::data_source(wanted)),
+        Storage::EmbeddedNats => kine(&nats::data_source(desired)),
         Storage::Server | Storage::InPod { .. } | Storage::Unknown => {
             source.map_or_else(|| json!({"type": "kine"}), kine)
         }
@@ -37,8 +37,8 @@ pub fn config(wanted: &Wanted<'_>, source: Option<&str>) -> Value {
 }
 
 /// The name under which API servers reach the managed etcd.
-pub fn etcd_host(wanted: &Wanted<'_>) -> String {
-    format!("{}.{}.svc", wanted.names.etcd_clients(), wanted.origin.namespace)
+pub fn etcd_host(desired: &Desired<'_>) -> String {
+    format!("{}.{}.svc", desired.names.etcd_clients(), desired.origin.namespace)
 }
 
 /// Items for the lists of a pod.
@@ -50,7 +50,7 @@ pub struct Attachment {
 }
 
 /// What a pod needs to reach its database.
-pub fn attachment(wanted: &Wanted<'_>, config_secret: &str) -> Attachment {
+pub fn attachment(desired: &Desired<'_>, config_secret: &str) -> Attachment {
     let files = |name: &str, path: &str, secrets: &[Value]| {
         let sources: Value = secrets.iter().map(|secret| json!({"secret": secret})).collect();
         let volume = json!({"name": name, "projected": {"defaultMode": MODE_PUBLIC, "sources": sources}});
@@ -60,12 +60,12 @@ pub fn attachment(wanted: &Wanted<'_>, config_secret: &str) -> Attachment {
     let item = |key: &str, path: &str| json!({"key": key, "path": path});
     let secret = |name: &str, items: &[Value]| json!({"name": name, "items": items});
     let etcd_client = |secrets: &[Value]| files("etcd-client", "/run/k0smotron/etcd", secrets);
-    match wanted.storage {
+    match desired.storage {
         Storage::ManagedEtcd => {
             let pair = ["tls.crt", "tls.key"].map(|file| item(file, file));
             etcd_client(&[
-                secret(&wanted.certificate_secret(CertificateType::Etcd), &[item("tls.crt", "ca.crt")]),
-                secret(&wanted.certificate_secret(CertificateType::ApiserverEtcdClient), &pair),
+                secret(&desired.certificate_secret(CertificateType::Etcd), &[item("tls.crt", "ca.crt")]),
+                secret(&desired.certificate_secret(CertificateType::ApiserverEtcdClient), &pair),
             ])
         }
         Storage::ExternalEtcd(external) if external.secret().is_some() => {
@@ -73,8 +73,9 @@ pub fn attachment(wanted: &Wanted<'_>, config_secret: &str) -> Attachment {
         }
         Storage::EmbeddedNats => {
             let mut secrets = vec![secret(config_secret, &[item("nats.conf", "nats.conf")])];
-            secrets.extend(nats::secret_name(wanted.spec, &wanted.origin.name).map(|it| json!({"name": it})));
-            let mut all = files(&wanted.names.own_volume("nats"), nats::FILES, &secrets);
+            secrets
+                .extend(nats::secret_name(desired.spec, &desired.origin.name).map(|it| json!({"name": it})));
+            let mut all = files(&desired.names.own_volume("nats"), nats::FILES, &secrets);
             all.mounts.insert(0, json!({"name": nats::CLAIM, "mountPath": nats::DATA}));
             all.port = Some(json!({"name": "nats-cluster", "containerPort": NATS_PORT, "protocol": "TCP"}));
             all

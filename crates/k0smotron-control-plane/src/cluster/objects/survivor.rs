@@ -6,10 +6,10 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::etcd::peers;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{SetFact, main_container};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::quorum::{QuorumRecovery, Stage};
-use crate::cluster::model::wanted::Wanted;
 
 /// Makes a new etcd of the member's database, as a restore does. `--force-new-cluster` would keep the id of the cluster, so
 /// that former members are not refused, and would reuse revisions that clients have seen. Neither way keeps entries of the
@@ -35,12 +35,12 @@ while sleep 1; do :; done
 
 /// The pod of this name. It is one of etcd with another command, so it fits the same nodes, quotas and policies. It shows its
 /// success by being Ready, because an injected sidecar would keep it from ending.
-pub fn pod(wanted: &Wanted<'_>, name: &str, etcd: &SetFact, recovery: &QuorumRecovery) -> DynamicObject {
+pub fn pod(desired: &Desired<'_>, name: &str, etcd: &SetFact, recovery: &QuorumRecovery) -> DynamicObject {
     let QuorumRecovery { stage, survivor, confirmation, bump, .. } = recovery;
     let mut template = etcd.template();
     let mut spec = template["spec"].take();
     let mut container = main_container(&spec).clone();
-    let url = format!("https://{survivor}.{}:2380", peers(wanted));
+    let url = format!("https://{survivor}.{}:2380", peers(desired));
     container["command"] = json!([
         "/bin/sh",
         "-ec",
@@ -69,8 +69,8 @@ pub fn pod(wanted: &Wanted<'_>, name: &str, etcd: &SetFact, recovery: &QuorumRec
         serde_json::from_value(template["metadata"][field].take()).unwrap_or_default()
     };
     let (mut labels, annotations) = (metadata("labels"), metadata("annotations"));
-    labels.extend(wanted.origin.labels(Component::Etcd));
-    wanted.origin.object_with(("v1", "Pod"), name, labels, annotations, json!({"spec": spec}))
+    labels.extend(desired.origin.labels(Component::Etcd));
+    desired.origin.object_with(("v1", "Pod"), name, labels, annotations, json!({"spec": spec}))
 }
 
 fn push(list: &mut Value, item: Value) {

@@ -1,7 +1,7 @@
 //! The part of the start script that saves memory, and time at the start (H-144 to H-146).
 
 use super::storage;
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::desired::Desired;
 
 /// Most of an idle control plane is the Go heap of the API server. Lower values than this one save more, but cost still more
 /// CPU under load. k0s gives a variable with the name of a component to that component alone: kine and
@@ -17,11 +17,11 @@ fi
 const SECONDS_FOR_ETCD: u32 = 60;
 
 /// The lines, which come just before k0s starts.
-pub(super) fn lines(wanted: &Wanted<'_>) -> String {
-    if !wanted.origin.is_tuned() {
+pub(super) fn lines(desired: &Desired<'_>) -> String {
+    if !desired.origin.is_tuned() {
         return String::new();
     }
-    let wait = wanted.runs_etcd().then(|| wait_for_etcd(&storage::etcd_host(wanted), SECONDS_FOR_ETCD));
+    let wait = desired.runs_etcd().then(|| wait_for_etcd(&storage::etcd_host(desired), SECONDS_FOR_ETCD));
     wait.unwrap_or_default() + COLLECTOR
 }
 

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use workload::KUBE_SYSTEM;
 
 use super::manifests::{documents, file_name};
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::desired::Desired;
 
 const NAME: &str = "k0smotron-haproxy";
 /// Its port on each worker.
@@ -30,26 +30,34 @@ pub const NAMESPACE: &str = "k0smotron.io/proxy-namespace";
 const USER: u32 = 99;
 
 /// Subject and names of its certificate.
-pub fn certificate(wanted: &Wanted<'_>) -> pki::CertificateTemplate {
-    pki::ingress_haproxy(wanted.config.cluster_domain(), wanted.config.kubernetes_service())
+pub fn certificate(desired: &Desired<'_>) -> pki::CertificateTemplate {
+    pki::ingress_haproxy(desired.config.cluster_domain(), desired.config.kubernetes_service())
 }
 
 /// A digest of what users can change in its Secret. What a release of the manager changes arrives with the next renewal,
 /// so that an upgrade does not replace the proxies of all clusters (H-28). `ca` is the digest of the CA's certificate.
-pub fn issued_for(wanted: &Wanted<'_>, routing: &Routing<'_>, ca: &str) -> String {
-    let names: Vec<_> = certificate(wanted).sans.iter().map(ToString::to_string).collect();
-    let images = (wanted.config.text("images.repository"), wanted.config.pull_policy());
-    digest(&json!([ca, names, routing.api_host, routing.port, routing.proxy, images, wanted.version.minor()]))
+pub fn issued_for(desired: &Desired<'_>, routing: &Routing<'_>, ca: &str) -> String {
+    let names: Vec<_> = certificate(desired).sans.iter().map(ToString::to_string).collect();
+    let images = (desired.config.text("images.repository"), desired.config.pull_policy());
+    digest(&json!([
+        ca,
+        names,
+        routing.api_host,
+        routing.port,
+        routing.proxy,
+        images,
+        desired.version.minor()
+    ]))
 }
 
 /// Name and text of the manifest. `ca` is the certificate of the cluster's CA.
-pub fn manifest(wanted: &Wanted<'_>, routing: &Routing<'_>, pair: &PemPair, ca: &[u8]) -> (String, String) {
+pub fn manifest(desired: &Desired<'_>, routing: &Routing<'_>, pair: &PemPair, ca: &[u8]) -> (String, String) {
     let server = [pair.certificate.as_bytes(), pair.key.expose()].concat();
     let files = json!({"server.pem": ByteString(server), "ca.crt": ByteString(ca.to_vec())});
-    let address = wanted.config.kubernetes_service();
+    let address = desired.config.kubernetes_service();
     let config = config(routing, address);
     let revision = digest(&json!([config, files]));
-    let mut all = endpoints_that_stay(address, wanted.version.minor()).to_vec();
+    let mut all = endpoints_that_stay(address, desired.version.minor()).to_vec();
     all.extend(no_deletion());
     all.extend([
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": named(KUBE_SYSTEM, &format!("{NAME}-tls")), "data": files}),
@@ -57,8 +65,8 @@ pub fn manifest(wanted: &Wanted<'_>, routing: &Routing<'_>, pair: &PemPair, ca: 
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": named(KUBE_SYSTEM, &format!("{NAME}-config")),
             "data": {"haproxy.cfg": config},
         }),
-        proxy(wanted, routing, &revision),
-        endpoint(wanted, routing),
+        proxy(desired, routing, &revision),
+        endpoint(desired, routing),
         json!({
             "apiVersion": "v1", "kind": "Service",
             "metadata": {
@@ -190,8 +198,8 @@ frontend ready
 }
 
 /// The DaemonSet with the key. `revision` restarts it, as HAProxy reads its files only once.
-fn proxy(wanted: &Wanted<'_>, routing: &Routing<'_>, revision: &str) -> Value {
-    let mut set = daemon_set(wanted, routing, KUBE_SYSTEM, &json!({"k0smotron.io/revision": revision}));
+fn proxy(desired: &Desired<'_>, routing: &Routing<'_>, revision: &str) -> Value {
+    let mut set = daemon_set(desired, routing, KUBE_SYSTEM, &json!({"k0smotron.io/revision": revision}));
     let pod = &mut set["spec"]["template"]["spec"];
     pod["volumes"] = json!([
         {"name": "config", "configMap": {"name": format!("{NAME}-config")}},
@@ -211,10 +219,10 @@ fn proxy(wanted: &Wanted<'_>, routing: &Routing<'_>, revision: &str) -> Value {
 
 /// The DaemonSet that the Service selects. Its image may have no other program than HAProxy, which needs a listener. It has
 /// its configuration in an annotation, so that it depends on no other object in its namespace.
-fn endpoint(wanted: &Wanted<'_>, routing: &Routing<'_>) -> Value {
+fn endpoint(desired: &Desired<'_>, routing: &Routing<'_>) -> Value {
     const IDLE: &str =
         "global\n  maxconn 8\n  nbthread 1\n\nfrontend idle\n  bind /dev/shm/idle\n  timeout client 1s\n";
-    let mut set = daemon_set(wanted, routing, "default", &json!({"haproxy.cfg": IDLE}));
+    let mut set = daemon_set(desired, routing, "default", &json!({"haproxy.cfg": IDLE}));
     let file =
         json!({"path": "haproxy.cfg", "fieldRef": {"fieldPath": "metadata.annotations['haproxy.cfg']"}});
     set["spec"]["template"]["spec"]["volumes"] =
@@ -224,12 +232,12 @@ fn endpoint(wanted: &Wanted<'_>, routing: &Routing<'_>) -> Value {
 
 /// Both use the network of their node, because the network provider needs the API before there is a pod network. They declare
 /// no port, so that a successor can start beside them.
-fn daemon_set(wanted: &Wanted<'_>, routing: &Routing<'_>, namespace: &str, annotations: &Value) -> Value {
+fn daemon_set(desired: &Desired<'_>, routing: &Routing<'_>, namespace: &str, annotations: &Value) -> Value {
     let tolerations = routing.proxy.and_then(|it| it.tolerations.as_ref());
     let container = json!({
         "name": "haproxy",
-        "image": wanted.proxy_image,
-        "imagePullPolicy": wanted.config.pull_policy(),
+        "image": desired.proxy_image,
+        "imagePullPolicy": desired.config.pull_policy(),
         "command": ["haproxy", "-W", "-db", "-f", "/etc/haproxy/config/haproxy.cfg"],
         // A quota in `default` may demand limits.
         "resources": {"requests": {"cpu": "1m", "memory": "16Mi"}, "limits": {"cpu": "200m", "memory": "64Mi"}},

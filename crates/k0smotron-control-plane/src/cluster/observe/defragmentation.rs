@@ -30,8 +30,8 @@ impl Reader<'_> {
         observed: &Observed,
         pods: &[&Object<PodFact>],
     ) -> anyhow::Result<Vec<Database>> {
-        let Ok(wanted) = validation::wanted(observed) else { return Ok(Vec::new()) };
-        let Some(identity) = self.hosted.etcd_identity(observed, &wanted).await? else {
+        let Ok(desired) = validation::desired(observed) else { return Ok(Vec::new()) };
+        let Some(identity) = self.hosted.etcd_identity(observed, &desired).await? else {
             return Ok(Vec::new());
         };
         let ask =

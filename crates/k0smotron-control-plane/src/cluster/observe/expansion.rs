@@ -10,9 +10,9 @@ use reconcile::{ObjectId, Reconcile, part_of};
 
 use super::pod_security::if_allowed;
 use super::{Reader, trial};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::names;
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{control_plane, customise, etcd};
 use crate::cluster::rules::spec::validation;
@@ -50,14 +50,14 @@ impl Reader<'_> {
 
     /// Finds what is in the way of the next step of each growth.
     pub(super) async fn try_growths(&self, observed: &mut Observed) -> anyhow::Result<()> {
-        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
+        let Ok(desired) = validation::desired(observed) else { return Ok(()) };
         let mut refused = Vec::new();
-        for growth in growth::of(observed, &wanted) {
+        for growth in growth::of(observed, &desired) {
             let message = match growth.stage() {
                 Stage::Requesting => refused_request(observed, &growth, self.reconcile).await?,
                 Stage::ReplacingStatefulSet => match self.foreign_record(observed, &growth.set().name).await?
                 {
-                    None => refused_successor(&growth, &wanted, self.reconcile).await?,
+                    None => refused_successor(&growth, &desired, self.reconcile).await?,
                     message => message,
                 },
                 Stage::GrowingVolumes | Stage::GrowingFileSystems => None,
@@ -97,7 +97,7 @@ async fn refused_request(
                 "" => "without a storage class".to_owned(),
                 class => format!("of storage class {class}"),
             };
-            let (field, size, name) = (growth.size.field, &growth.size.wanted, &claim.name);
+            let (field, size, name) = (growth.size.field, &growth.size.desired, &claim.name);
             let why = &status.message;
             return Ok(Some(match observed.spec.max_volume_size().filter(|_| growth.size.is_self_grown) {
                 Some((field, _)) => format!(
@@ -119,14 +119,14 @@ async fn refused_request(
 /// A policy may tolerate a StatefulSet that exists and refuse a new one. Its pods would then have no controller.
 async fn refused_successor(
     growth: &Growth<'_>,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     reconcile: &Reconcile<HostedCluster>,
 ) -> anyhow::Result<Option<String>> {
     let (set, claims) = (growth.set(), growth.size.claim_templates());
     let build =
-        if set.name == wanted.names.etcd() { etcd::stateful_set } else { control_plane::stateful_set };
-    let mut successor = build(wanted, set.fact.replicas, &claims, &Template::of(set));
-    if let Err(error) = customise::declared(wanted, &mut successor) {
+        if set.name == desired.names.etcd() { etcd::stateful_set } else { control_plane::stateful_set };
+    let mut successor = build(desired, set.fact.replicas, &claims, &Template::of(set));
+    if let Err(error) = customise::declared(desired, &mut successor) {
         return Ok(Some(format!("new PVCs keep the former size, because {error}")));
     }
     let refusal = reconcile.refusal_of_creation(&successor).await?;

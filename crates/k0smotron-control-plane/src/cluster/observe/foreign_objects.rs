@@ -8,7 +8,7 @@ use crate::cluster::model::facts::Object;
 use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::{ForeignObject, Observed};
 use crate::cluster::objects::inventory::{Item, Kind};
-use crate::cluster::objects::routes::{self, Route, wanted_routes};
+use crate::cluster::objects::routes::{self, Route, desired_routes};
 use crate::cluster::rules::spec::validation;
 
 impl Reader<'_> {
@@ -18,8 +18,8 @@ impl Reader<'_> {
         observed: &mut Observed,
         parts: &[Item],
     ) -> anyhow::Result<()> {
-        let wanted = observed.spec.routing().and_then(|_| validation::wanted(observed).ok());
-        let routes = wanted.iter().flat_map(|wanted| wanted_routes(wanted, &observed.routes, false));
+        let desired = observed.spec.routing().and_then(|_| validation::desired(observed).ok());
+        let routes = desired.iter().flat_map(|desired| desired_routes(desired, &observed.routes, false));
         let with_cache = |route: Route<'_>| match (route.kind, self.hosted.known_tls_routes()) {
             (routes::Kind::Tls(..), Served::Yes(cache)) => Some((route.name, cache)),
             (routes::Kind::Tls(..), _) => None,

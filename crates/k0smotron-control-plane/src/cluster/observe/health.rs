@@ -25,11 +25,11 @@ impl Reader<'_> {
     fn subject(&self, observed: &Observed) -> Option<Subject> {
         let Self { hosted, reconcile } = *self;
         observed.secret(&observed.names().secret("kubeconfig"))?;
-        let wanted = validation::wanted(observed).ok()?;
+        let desired = validation::desired(observed).ok()?;
         let is_near = hosted.remote.is_none() && hosted.management.workloads.is_inside();
-        let (service, port) = (wanted.service_name(), wanted.spec.api_port());
+        let (service, port) = (desired.service_name(), desired.spec.api_port());
         let chosen = observed.service(&service).and_then(|it| it.fact.node_port(Port::Api));
-        let port_in_pod = chosen.filter(|_| wanted.node_ports_are_chosen()).unwrap_or(port);
+        let port_in_pod = chosen.filter(|_| desired.node_ports_are_chosen()).unwrap_or(port);
         let replica = |pod: &Object<PodFact>| {
             let address = pod.fact.ip.as_ref().and_then(|ip| ip.parse().ok()).filter(|_| is_near);
             let ways = address.map(|ip| Way::Pod(SocketAddr::new(ip, port_in_pod))).into_iter().collect();
@@ -39,9 +39,9 @@ impl Reader<'_> {
                 ways,
             })
         };
-        let is_dynamic = k0s::dynamic_config_enabled(&wanted.flags);
-        let is_wanted = observed.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
-        let endpoint = observed.status.endpoint.as_ref().filter(|_| is_wanted);
+        let is_dynamic = k0s::dynamic_config_enabled(&desired.flags);
+        let is_desired = observed.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+        let endpoint = observed.status.endpoint.as_ref().filter(|_| is_desired);
         let host = format!("{service}.{}.svc", observed.origin.namespace);
         let is_rolling_out =
             observed.pods.windows(2).any(|pair| pair[0].fact.revision != pair[1].fact.revision);
@@ -49,10 +49,10 @@ impl Reader<'_> {
             cluster: reconcile.key.clone(),
             way: if is_near { Way::Service { host, port } } else { Way::AsWritten },
             replicas: observed.pods.iter().filter(|pod| !pod.deleting).filter_map(replica).collect(),
-            components: Component::probed(&wanted.flags, &wanted.config),
+            components: Component::probed(&desired.flags, &desired.config),
             config: observed.known_config().filter(|_| is_dynamic).map_or_default(|known| known.digest),
-            has_konnectivity: !k0s::is_disabled(&wanted.flags, "konnectivity-server"),
-            guards_metrics_api: !k0s::is_disabled(&wanted.flags, "metrics-server"),
+            has_konnectivity: !k0s::is_disabled(&desired.flags, "konnectivity-server"),
+            guards_metrics_api: !k0s::is_disabled(&desired.flags, "metrics-server"),
             expects_nodes: has_control_plane(&reconcile.object)
                 || !requests_for(hosted, &observed.origin.uid).is_empty(),
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
@@ -60,7 +60,7 @@ impl Reader<'_> {
             pods: Some(hosted.context.client().clone()),
             is_proven: is_true(&observed.status.conditions, components_healthy::TYPE)
                 && !is_rolling_out
-                && (!is_dynamic || dynamic_config::with_record(observed, &wanted).is_proven()),
+                && (!is_dynamic || dynamic_config::with_record(observed, &desired).is_proven()),
         })
     }
 }

@@ -13,10 +13,10 @@ use workload::Reach;
 use super::Reader;
 use crate::cluster::clients::etcd::{Connection, Identity, Keys};
 use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::MemberList;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::domain;
 use crate::cluster::rules::certificates::EtcdCertificate;
 use crate::cluster::rules::etcd::questions;
@@ -28,8 +28,8 @@ const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Reader<'_> {
     pub(super) async fn read_members(&self, observed: &mut Observed) -> anyhow::Result<()> {
-        let Some(wanted) = questions::for_member_list(observed) else { return Ok(()) };
-        let members = self.ask_members(observed, &wanted).await?;
+        let Some(desired) = questions::for_member_list(observed) else { return Ok(()) };
+        let members = self.ask_members(observed, &desired).await?;
         let answered = members.yes().is_some();
         observed.etcd_tries = self.remember(|memory| {
             memory.etcd_tries = if answered { 0 } else { memory.etcd_tries.saturating_add(1) };
@@ -44,9 +44,9 @@ impl Reader<'_> {
     async fn ask_members(
         &self,
         observed: &Observed,
-        wanted: &Wanted<'_>,
+        desired: &Desired<'_>,
     ) -> anyhow::Result<Reach<MemberList>> {
-        let Some(identity) = self.hosted.etcd_identity(observed, wanted).await? else {
+        let Some(identity) = self.hosted.etcd_identity(observed, desired).await? else {
             return Ok(Reach::No("the client certificate for etcd does not exist yet".to_owned()));
         };
         let ask = async |pod: &Object<PodFact>| {
@@ -70,12 +70,12 @@ impl Hosted {
     pub(in crate::cluster) async fn etcd_identity(
         &self,
         observed: &Observed,
-        wanted: &Wanted<'_>,
+        desired: &Desired<'_>,
     ) -> anyhow::Result<Option<Identity>> {
-        let namespace = &wanted.origin.namespace;
-        let key = Key::new(namespace, &wanted.origin.name);
+        let namespace = &desired.origin.namespace;
+        let key = Key::new(namespace, &desired.origin.name);
         let (own, ca) =
-            (EtcdCertificate::Operator.secret(wanted), wanted.certificate_secret(CertificateType::Etcd));
+            (EtcdCertificate::Operator.secret(desired), desired.certificate_secret(CertificateType::Etcd));
         let versions = [&own, &ca].map(|name| Some(observed.secret(name)?.version.clone()));
         let mut keys =
             self.remember(&key, |memory| memory.etcd_keys.clone()).filter(|it| it.versions == versions);
@@ -92,7 +92,7 @@ impl Hosted {
         let remote = self.remote.as_ref().map(|access| access.pods(namespace));
         Ok(keys.map(|keys| Identity {
             keys,
-            domain: domain(wanted),
+            domain: domain(desired),
             fence: self.context.fence().clone(),
             remote,
         }))

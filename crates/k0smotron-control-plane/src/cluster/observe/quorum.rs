@@ -17,8 +17,8 @@ impl Reader<'_> {
         if !lacks_record && !survivor::is_looked_for(observed) {
             return Ok(());
         }
-        let Ok(wanted) = validation::wanted(observed) else { return Ok(()) };
-        let identity = self.hosted.etcd_identity(observed, &wanted).await?;
+        let Ok(desired) = validation::desired(observed) else { return Ok(()) };
+        let identity = self.hosted.etcd_identity(observed, &desired).await?;
         let mut running = questions::reachable(observed);
         running.retain(|pod| pod.fact.running_since.is_some());
         if lacks_record {

@@ -72,7 +72,7 @@ impl Reader<'_> {
             self.read_jobs(observed).await?;
         }
         self.read_move(observed).await?;
-        let target = request::target(observed).filter(|_| validation::wanted(observed).is_ok());
+        let target = request::target(observed).filter(|_| validation::desired(observed).is_ok());
         if let Some(name) = target.filter(|name| observed.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
             let opened = missing_right.map_or(opened, Err);

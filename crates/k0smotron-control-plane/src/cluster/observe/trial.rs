@@ -20,7 +20,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::customise::{self, Customised};
 use crate::cluster::rules::pods::switch;
 use crate::cluster::rules::spec::preview;
-use crate::cluster::rules::spec::validation::wanted;
+use crate::cluster::rules::spec::validation::desired;
 
 /// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
@@ -42,19 +42,19 @@ impl Reader<'_> {
         {
             return Ok(Some(known));
         }
-        let Ok(wanted) = wanted(observed) else { return Ok(None) };
+        let Ok(desired) = desired(observed) else { return Ok(None) };
         if let Some(error) =
             Box::pin(self.volume_against_switch(observed, switch::claims_to_hand_over(observed))).await?
         {
             return Ok(Some(self.hosted.remember_trial(observed, Some(error), RETRY)));
         }
-        for Customised { object, .. } in preview::objects(observed, &wanted).unwrap_or_default() {
-            let sources = customise::sources(&wanted, &object);
+        for Customised { object, .. } in preview::objects(observed, &desired).unwrap_or_default() {
+            let sources = customise::sources(&desired, &object);
             let mut refusal = self.reconcile.refusal(&object).await?;
-            let is_at_risk = sources.is_some() || preview::replaces_pods(observed, &wanted, &object);
+            let is_at_risk = sources.is_some() || preview::replaces_pods(observed, &desired, &object);
             if let Some(pod) = preview::pod_of(&object).filter(|_| is_at_risk && refusal.is_none()) {
                 let answer = self.reconcile.refusal_of_creation(&pod).await?;
-                refusal = answer.filter(|it| preview::is_lasting(observed, &wanted, &object, &it.message));
+                refusal = answer.filter(|it| preview::is_lasting(observed, &desired, &object, &it.message));
             }
             if let Some(status) = refusal {
                 return Ok(Some(self.hosted.remember_refusal(observed, &status, sources).await));

@@ -4,8 +4,8 @@
 use workload::Reach;
 
 use super::Reader;
+use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
-use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::rules::address::exposure::chosen_agent_port;
 use crate::cluster::rules::pods::upgrade::needs_kubelets;
 use crate::cluster::rules::spec::dynamic_config::in_force;
@@ -25,7 +25,7 @@ impl Reader<'_> {
             version: observed.status.version.as_deref(),
             ..Running::default()
         };
-        let Ok(wanted) = Wanted::of(observed.origin.clone(), &observed.spec, &running, &observed.operator)
+        let Ok(desired) = Desired::of(observed.origin.clone(), &observed.spec, &running, &observed.operator)
         else {
             return Ok(());
         };
@@ -33,18 +33,18 @@ impl Reader<'_> {
         let identity = known.as_ref().is_none_or(|known| known.workload_uid.is_none());
         // No replica was Ready before, so it may be another cluster now, for example one from a backup.
         // The question stays open until it is answered.
-        let dynamic = k0s::dynamic_config_enabled(&wanted.flags);
+        let dynamic = k0s::dynamic_config_enabled(&desired.flags);
         let returned = self.remember(|memory| {
             memory.returned |= observed.status.ready_replicas.unwrap_or_default() == 0;
             memory.returned
         });
-        let digest = in_force(observed, &wanted).1;
-        let agent_port = chosen_agent_port(observed, &wanted);
+        let digest = in_force(observed, &desired).1;
+        let agent_port = chosen_agent_port(observed, &desired);
         let differs =
             known.as_ref().is_none_or(|known| known.digest != digest || known.agent_port != agent_port)
                 || observed.push_failure(&digest).is_some();
         let differs = dynamic && differs && !observed.push_waits(&digest);
-        let kubelets = needs_kubelets(observed, &wanted);
+        let kubelets = needs_kubelets(observed, &desired);
         if !kubelets {
             self.remember(|memory| memory.nodes_unknown_since = None);
         }

@@ -3,7 +3,7 @@
 use api::hosted::{CertificateType, DynamicConfigStatus};
 
 use crate::cluster::rules::certificates::EtcdCertificate;
-use crate::cluster::rules::recovery::phases::WantedJob;
+use crate::cluster::rules::recovery::phases::DesiredJob;
 
 /// One such act.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ pub enum Action {
     /// End the alarm with which etcd refuses writes, through the member in this pod.
     Disarm(String),
     /// Create a Job of a restore.
-    StartJob(WantedJob),
+    StartJob(DesiredJob),
     /// Delete the one with this name and uid.
     RemoveJob(String, String),
     /// Take the missing CAs and encryption keys from this Snapshot. A copy gets new CAs.

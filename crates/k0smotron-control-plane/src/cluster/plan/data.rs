@@ -22,12 +22,12 @@ use crate::cluster::rules::storage::{claims, data_volume, unbound};
 use crate::cluster::situation::Situation;
 
 /// Marks the Cluster as one that has served.
-pub(super) fn mark(plan: &mut ClusterPlan, Situation { observed, wanted, .. }: &Situation<'_>) {
-    let Some(pod) = loss::new_mark(observed, wanted) else { return };
+pub(super) fn mark(plan: &mut ClusterPlan, Situation { observed, desired, .. }: &Situation<'_>) {
+    let Some(pod) = loss::new_mark(observed, desired) else { return };
     plan.independent.push(annotate(observed, pod));
     let has_own_volume =
-        wanted.volumes.iter().any(|it| it.path.starts_with(SQLITE_DATA) && it.volume["emptyDir"].is_null());
-    if wanted.loses_data_with_its_pod()
+        desired.volumes.iter().any(|it| it.path.starts_with(SQLITE_DATA) && it.volume["emptyDir"].is_null());
+    if desired.loses_data_with_its_pod()
         && !has_own_volume
         && observed.origin.served().is_some_and(|served| served.pod != pod)
     {
@@ -51,13 +51,13 @@ pub(super) fn stay_down(plan: &mut ClusterPlan, situation: &Situation<'_>, permi
 /// No volume is deleted, so a pod that finds data after all starts with it.
 pub(super) fn start_empty(
     plan: &mut ClusterPlan,
-    Situation { observed, wanted, .. }: &Situation<'_>,
+    Situation { observed, desired, .. }: &Situation<'_>,
     permit: Permit,
 ) {
-    plan.effects.push(Effect::apply(if wanted.runs_etcd() {
-        etcd::members(wanted, &Record::of_new_cluster(&wanted.names.etcd(), wanted.spec.etcd_replicas()))
+    plan.effects.push(Effect::apply(if desired.runs_etcd() {
+        etcd::members(desired, &Record::of_new_cluster(&desired.names.etcd(), desired.spec.etcd_replicas()))
     } else {
-        manifests::telemetry(wanted)
+        manifests::telemetry(desired)
     }));
     let without_volume = claims::with_data(observed).filter(|claim| claim.fact.phase == "Lost");
     plan.effects.extend(without_volume.map(|it| disrupt::delete_claim(permit, observed, it)));
@@ -82,10 +82,10 @@ pub(super) fn start_empty(
 /// The StatefulSet goes first, or it would create the PVCs again.
 pub(super) fn correct_volumes(
     plan: &mut ClusterPlan,
-    Situation { observed, wanted, .. }: &Situation<'_>,
+    Situation { observed, desired, .. }: &Situation<'_>,
     permit: Permit,
 ) {
-    let Some(unbound::Outdated { set, claims }) = unbound::next(observed, wanted) else { return };
+    let Some(unbound::Outdated { set, claims }) = unbound::next(observed, desired) else { return };
     plan.effects.extend(set.map(|set| disrupt::delete_set(permit, observed, set)));
     plan.effects.extend(claims.iter().map(|claim| disrupt::delete_claim(permit, observed, claim)));
     plan.disruptive = true;
@@ -99,11 +99,11 @@ fn annotate(observed: &Observed, pod: &str) -> Effect<Action> {
 
 /// Live reads must confirm it, because a deletion with `--cascade=orphan` removes owners too.
 pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
-    let Situation { observed, wanted, .. } = situation;
+    let Situation { observed, desired, .. } = situation;
     plan.effects.push(Effect::AddFinalizer);
-    plan.effects.extend(owners::patches(observed, wanted));
+    plan.effects.extend(owners::patches(observed, desired));
     plan.effects
-        .extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(wanted, &record))));
+        .extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(desired, &record))));
     plan.disruptive = true;
     plan.events.push(Event::normal(event::TAKEN_BACK, "the generated objects belong to this cluster again"));
 }

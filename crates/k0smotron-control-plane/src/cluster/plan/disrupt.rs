@@ -61,14 +61,14 @@ pub fn declare_set(
     replicas: i32,
     template: &Template,
 ) -> Option<Effect<Action>> {
-    let Situation { observed, wanted, .. } = situation;
+    let Situation { observed, desired, .. } = situation;
     let (live, part) = (set.of(observed), if set == Set::Etcd { Part::Etcd } else { Part::ControlPlane });
     let disruption = if replicas == 0 { Disruption::ScaleToZero(set) } else { Disruption::ScaleDown };
     let least = live.filter(|_| situation.permit(disruption).is_err()).map_or(0, |live| live.fact.replicas);
     if go_template::stays(template) {
         return from_go::resize(observed, live?, replicas.max(least));
     }
-    let mut object = volumes::stateful_set(observed, wanted, part, replicas.max(least), template);
+    let mut object = volumes::stateful_set(observed, desired, part, replicas.max(least), template);
     // `persist` deletes this one while the reconcile waits for the API. Without a uid, the apply would bring the emptyDir back.
     if observed.origin.labels.contains_key(KEEPS_POD) {
         object.metadata.uid = live.map(|set| set.uid.clone());
@@ -79,13 +79,13 @@ pub fn declare_set(
 /// Deletes the pods that their StatefulSet fails to remove.
 pub fn surplus_pods(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let observed = situation.observed;
-    let unwanted =
+    let unneeded =
         surplus::stuck(observed).into_iter().filter(|pod| pod.ordinal() >= Some(situation.replicas));
     let permit = |pod: &Object<PodFact>| match pod.fact.ready_since {
         Some(_) => situation.permit(Disruption::Restart(Set::ControlPlane, Urgency::Repair)),
         None => situation.permit(Disruption::ScaleDown),
     };
-    unwanted.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, observed, pod))).collect()
+    unneeded.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, observed, pod))).collect()
 }
 
 /// Whether an effect deletes a pod or lowers replicas, so that live reads must confirm it.

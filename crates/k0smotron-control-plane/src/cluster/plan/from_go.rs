@@ -95,16 +95,16 @@ fn check(observed: &Observed) -> Result<Situation<'_>, String> {
 
 /// The Service comes last, because its label says that all the rest is done.
 fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
-    let Situation { observed, wanted, certificates, .. } = situation;
+    let Situation { observed, desired, certificates, .. } = situation;
     let discovered = situation.discovered().ok_or_else(|| {
         format!(
             "Service {} is missing or has no address; run the Go implementation until it has finished \
              creating the cluster",
-            wanted.service_name()
+            desired.service_name()
         )
     })?;
-    let mut service = service::service(wanted);
-    customise::declared(wanted, &mut service).map_err(|error| error.to_string())?;
+    let mut service = service::service(desired);
+    customise::declared(desired, &mut service).map_err(|error| error.to_string())?;
 
     let mut effects = vec![Effect::AddFinalizer];
     effects.extend(adopt_kubeconfig(observed));
@@ -115,23 +115,23 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
         effects.push(patch(observed, Kind::ConfigMap, root, json!({"metadata": {"labels": labels}})));
     }
     // Without the label they would count as empty substitutes (H-73).
-    effects.extend(claims::unlabelled(observed, wanted).into_iter().map(|it| objects::label(observed, it)));
+    effects.extend(claims::unlabelled(observed, desired).into_iter().map(|it| objects::label(observed, it)));
     for set in recognition::unclaimed(observed) {
         let mut annotations = json!({
             LAYOUT: KEPT,
-            INPUTS: conversion::inputs(observed, wanted, set),
+            INPUTS: conversion::inputs(observed, desired, set),
             TRUSTED_CAS: certificates.digest,
             ENDPOINT: "",
             TAKEN_OVER: record(situation, set).text(),
         });
-        let component = if set.name == wanted.names.etcd() {
+        let component = if set.name == desired.names.etcd() {
             // Go may have changed the members since we recorded them.
-            let members = observed.config_map(&wanted.names.etcd_members());
+            let members = observed.config_map(&desired.names.etcd_members());
             effects.extend(members.map(|it| remove::<ConfigMap>(observed, &it.name, &it.uid)));
             Component::Etcd
         } else {
             annotations[ENDPOINT] = discovered.digest().into();
-            annotations[NETWORK] = wanted.config.network().to_string().into();
+            annotations[NETWORK] = desired.config.network().to_string().into();
             annotations[DATA_SOURCE] = hibernation::data_source(observed).into();
             Component::ControlPlane
         };
@@ -173,17 +173,17 @@ fn adopt_kubeconfig(observed: &Observed) -> Option<Effect<Action>> {
 }
 
 fn record(
-    Situation { observed, wanted, certificates, .. }: &Situation<'_>,
+    Situation { observed, desired, certificates, .. }: &Situation<'_>,
     set: &Object<SetFact>,
 ) -> TakeOverRecord {
     let former = recognition::record(Some(set));
-    let proxy = wanted.spec.routing().and(observed.secret(&wanted.names.worker_proxy()));
-    let cron_job = wanted.spec.defragmentation().filter(|_| set.name == wanted.names.etcd());
+    let proxy = desired.spec.routing().and(observed.secret(&desired.names.worker_proxy()));
+    let cron_job = desired.spec.defragmentation().filter(|_| set.name == desired.names.etcd());
     TakeOverRecord {
         at: former.as_ref().map_or(observed.now, |it| it.at),
         members: recognition::members(observed),
         authorities: certificates.digest.clone().unwrap_or_default(),
-        restart_at: wanted.restart_at().0.map(str::to_owned),
+        restart_at: desired.restart_at().0.map(str::to_owned),
         cron_job: cron_job.map(|(schedule, rule)| (schedule.to_owned(), rule.to_owned())),
         proxy_until: proxy.and_then(|it| former.and_then(|it| it.proxy_until).or(Some(it.fact.validity?.1))),
     }
@@ -228,7 +228,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     if go_template::cron_job_ends(observed) {
         plan.independent.push(Effect::Act(Action::EndCronJob));
     }
-    for (from, message) in keys::warnings(observed, &situation.wanted) {
+    for (from, message) in keys::warnings(observed, &situation.desired) {
         if from > observed.now {
             plan.next = plan.next.or_sooner(until(observed, from));
         } else {

@@ -19,8 +19,8 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
     if plan.disruptive || matches!(step, Step::Refuse(..)) {
         return;
     }
-    if image_check::is_missing(observed, &situation.wanted) {
-        let image = &situation.wanted.image;
+    if image_check::is_missing(observed, &situation.desired) {
+        let image = &situation.desired.image;
         plan.independent.push(annotate_cluster(observed, &json!({MISSING_IMAGE: image})));
         let message = format!(
             "{image} cannot be pulled, so the cluster takes the official image, which needs more memory; publish the image \

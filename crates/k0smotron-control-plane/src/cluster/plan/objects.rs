@@ -30,13 +30,13 @@ use crate::cluster::situation::{Situation, former_routes};
 /// What does not depend on the address of the Service: the finalizer, the Service itself, the choices of image and volume,
 /// and the CAs.
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.wanted))];
-    if let Some(repository) = &situation.wanted.image_to_record {
-        let tuned = situation.wanted.origin.annotations.get(TUNED);
+    let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.desired))];
+    if let Some(repository) = &situation.desired.image_to_record {
+        let tuned = situation.desired.origin.annotations.get(TUNED);
         effects
             .push(annotate_cluster(situation.observed, &json!({UNPACKED_IMAGE: repository, TUNED: tuned})));
     }
-    let user = situation.wanted.origin.annotations.get(POD_USER);
+    let user = situation.desired.origin.annotations.get(POD_USER);
     if user != situation.observed.origin.annotations.get(POD_USER) {
         effects.push(annotate_cluster(situation.observed, &json!({POD_USER: user})));
     }
@@ -54,7 +54,7 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 
 /// Everything, as far as it can be built already. The step may change the size of a StatefulSet, or the record of etcd.
 pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let (observed, wanted) = (situation.observed, &situation.wanted);
+    let (observed, desired) = (situation.observed, &situation.desired);
     plan.effects = open(situation);
     plan.effects.extend(from_go::prepare(situation));
     if let Step::Membership(MemberStep::Resize(replicas)) = step {
@@ -62,10 +62,10 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     }
     let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
     let is_written = |part| !go_template::is_frozen(observed, part, templates);
-    let parts = inventory::needed(wanted).filter(|item| is_written(item.part));
+    let parts = inventory::needed(desired).filter(|item| is_written(item.part));
     plan.effects.extend(parts.filter_map(|item| write(situation, step, &item)));
     plan.effects.extend(prune(situation));
-    let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(wanted, endpoint));
+    let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(desired, endpoint));
     match endpoint.filter(|_| is_written(Part::Endpoint)) {
         // The first pod must not mount a ConfigMap of somebody else, which is only found when this one is created.
         Some(endpoint) if observed.lacks(&endpoint) && !observed.has_run() => {
@@ -74,8 +74,8 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
         }
         endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
     }
-    let routes = routes::wanted_routes(wanted, &observed.routes, !former_routes::are_due(situation));
-    plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
+    let routes = routes::desired_routes(desired, &observed.routes, !former_routes::are_due(situation));
+    plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(desired))));
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(disrupt::surplus_pods(situation));
     plan.independent.extend(switched_off(situation));
@@ -84,15 +84,15 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     // Go knows no budgets, and would leave ours behind. Only the last copy of the data is worth that.
     let templates = templates
         .map(|template| template.filter(|it| !go_template::stays(it) || only_copy::is_pinned(observed)));
-    plan.independent.extend(budgets::effects(observed, wanted, situation.record(), templates));
+    plan.independent.extend(budgets::effects(observed, desired, situation.record(), templates));
     if !matches!(step, Step::Replace(..)) {
         plan.independent.extend(retention::release(observed));
     }
     super::data::mark(plan, situation);
     let unlabelled =
-        claims::unlabelled(observed, wanted).into_iter().chain(claims::with_outdated_labels(observed));
+        claims::unlabelled(observed, desired).into_iter().chain(claims::with_outdated_labels(observed));
     plan.independent.extend(unlabelled.map(|claim| label(observed, claim)));
-    plan.independent.extend(marks::updates(observed, wanted));
+    plan.independent.extend(marks::updates(observed, desired));
     for growth in &situation.growths {
         plan.independent.extend(growth.to_request().into_iter().map(|claim| Effect::Patch {
             what: ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name),
@@ -122,16 +122,17 @@ pub(super) fn leave_out(plan: &mut ClusterPlan, set: &str) {
 
 /// The write that a part needs, if it can be built already.
 fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item) -> Option<Effect<Action>> {
-    let Situation { observed, wanted, certificates, .. } = situation;
+    let Situation { observed, desired, certificates, .. } = situation;
     let act = |is_due: bool, action| is_due.then_some(Effect::Act(action));
-    let build = || part.build(wanted, situation.discovered().as_ref());
+    let build = || part.build(desired, situation.discovered().as_ref());
     let record = match step {
         Step::Membership(MemberStep::Record(record)) => Some(record),
         _ => situation.record(),
     };
     // Without its data source Secret, only the running template tells.
-    let is_guarded =
-        || script::guard(wanted).is_some() || observed.control_plane.as_ref().is_some_and(script::is_guarded);
+    let is_guarded = || {
+        script::guard(desired).is_some() || observed.control_plane.as_ref().is_some_and(script::is_guarded)
+    };
     match part {
         // These come first, or hold up nothing else.
         Part::Service | Part::Endpoint | Part::Budget | Part::EtcdBudget => None,
@@ -171,7 +172,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
             )
         }
         Part::EtcdMembers => {
-            Some(Effect::apply(etcd::members_during(wanted, record?, observed.quorum_recovery().as_ref())))
+            Some(Effect::apply(etcd::members_during(desired, record?, observed.quorum_recovery().as_ref())))
         }
         Part::Etcd => disrupt::declare_set(
             situation,
@@ -190,7 +191,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::AcceptedSpec => {
             // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
             let served =
-                observed.ready() > 0 || observed.secret(&wanted.names.secret("kubeconfig")).is_some();
+                observed.ready() > 0 || observed.secret(&desired.names.secret("kubeconfig")).is_some();
             // While a template is held back or lacks the address of the API, the API server may still refuse it later.
             let applied = !situation.templates_held_back && situation.endpoint().is_some();
             let differs = !accepted::is_recorded(observed);

@@ -16,11 +16,11 @@ use crate::cluster::rules::storage::{growth::Growth, replacement};
 use crate::cluster::situation::Situation;
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (observed, wanted) = (situation.observed, &situation.wanted);
+    let (observed, desired) = (situation.observed, &situation.desired);
     let mut effects = Vec::new();
     // While a pod is being replaced, all pods that exist may be Ready. So their number matters, too.
     let rolled_out = situation.control_plane_applied()
-        && observed.ready() >= wanted.spec.effective_replicas()
+        && observed.ready() >= desired.spec.effective_replicas()
         && observed.pods.iter().all(|pod| pod.fact.ready_since.is_some());
     if rolled_out {
         let last_good = observed.control_plane.as_ref().and_then(|set| set.annotation(LAST_GOOD));
@@ -53,9 +53,9 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 
 /// The objects of features that the spec no longer has.
 pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (observed, wanted) = (situation.observed, &situation.wanted);
+    let (observed, desired) = (situation.observed, &situation.desired);
     let mut effects = Vec::new();
-    for Item { part, kind, name, is_needed } in inventory::all(wanted) {
+    for Item { part, kind, name, is_needed } in inventory::all(desired) {
         let is_due = match part {
             Part::Policy | Part::EtcdPolicy => observed.followed.is_current(),
             // Until then pods may mount them.
@@ -85,12 +85,12 @@ pub(super) fn former_service_timer(situation: &Situation<'_>) -> Option<Timestam
 }
 
 fn former_service_until(situation: &Situation<'_>) -> Option<Timestamp> {
-    let service = situation.observed.service(&situation.wanted.service_name())?;
+    let service = situation.observed.service(&situation.desired.service_name())?;
     service.created?.checked_add(FORMER_SERVICE).ok()
 }
 
 fn former_services<'a>(situation: &Situation<'a>) -> impl Iterator<Item = &'a Object<ServiceFact>> {
-    let all = inventory::all(&situation.wanted);
+    let all = inventory::all(&situation.desired);
     let is_part = move |name: &str| all.iter().any(|item| item.kind == Kind::Service && item.name == name);
     situation.observed.services.iter().filter(move |service| !service.deleting && !is_part(&service.name))
 }

@@ -8,12 +8,12 @@ use super::action::Action;
 use crate::cluster::model::facts::Object;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::{RouteFact, TLS_ROUTE};
-use crate::cluster::objects::routes::wanted_routes;
+use crate::cluster::objects::routes::desired_routes;
 use crate::cluster::situation::{Situation, former_routes};
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (observed, wanted) = (situation.observed, &situation.wanted);
-    let needed = wanted_routes(wanted, &observed.routes, false);
+    let (observed, desired) = (situation.observed, &situation.desired);
+    let needed = desired_routes(desired, &observed.routes, false);
     let are_due = former_routes::are_due(situation);
     delete_routes(observed, |route| {
         needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(observed, route))

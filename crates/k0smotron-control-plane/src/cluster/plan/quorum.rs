@@ -23,22 +23,22 @@ pub(super) fn step(
     step: &QuorumStep,
     permit: Option<Permit>,
 ) {
-    let Situation { observed, wanted, .. } = situation;
+    let Situation { observed, desired, .. } = situation;
     plan.next = plan.next.or_sooner(SOON);
     let effect = match step {
         QuorumStep::Begin(recovery) => permit
             .and(situation.record())
-            .map(|record| Effect::apply(etcd::members_during(wanted, record, Some(recovery)))),
+            .map(|record| Effect::apply(etcd::members_during(desired, record, Some(recovery)))),
         QuorumStep::Record(record, recovery) => {
             if let Some(recovery) = recovery.as_ref().filter(|it| it.stage == Stage::Starting) {
                 let message =
                     format!("etcd restarts with the data of {}, as its only member", recovery.survivor);
                 plan.events.push(Event::normal(event::QUORUM_RECOVERED, message));
             }
-            Some(Effect::apply(etcd::members_during(wanted, record, recovery.as_ref())))
+            Some(Effect::apply(etcd::members_during(desired, record, recovery.as_ref())))
         }
         QuorumStep::CreatePod(name) => (observed.etcd.as_ref().zip(observed.quorum_recovery()))
-            .map(|(set, recovery)| Effect::create(survivor::pod(wanted, name, &set.fact, &recovery))),
+            .map(|(set, recovery)| Effect::create(survivor::pod(desired, name, &set.fact, &recovery))),
         QuorumStep::Withdraw => Some(annotate_cluster(observed, &json!({RECOVER_ETCD: null}))),
         QuorumStep::DeletePod(name) => {
             let pod = observed.recovery.quorum.pods.iter().find(|pod| pod.name == *name);

@@ -31,7 +31,7 @@ const BLOCKED: &str = "a move would lose data; see the condition ReadyToMove of 
 /// Each step is decided again on live reads, because most rest on the absence of pods or PVCs.
 pub(super) fn step(
     plan: &mut ClusterPlan,
-    situation @ Situation { observed, wanted, .. }: &Situation<'_>,
+    situation @ Situation { observed, desired, .. }: &Situation<'_>,
     step: &DataStep,
     permit: Option<Permit>,
 ) {
@@ -70,16 +70,19 @@ pub(super) fn step(
             plan.effects.push(Effect::Act(Action::RestoreKeys(snapshot.clone())));
         }
         DataStep::CreateClaim(restore) => {
-            plan.effects.push(Effect::create(new_volume::claim(observed, wanted, restore)));
+            plan.effects.push(Effect::create(new_volume::claim(observed, desired, restore)));
         }
         DataStep::Finish(next) => {
             // No member may start as `new`. The others join this one as learners.
-            let replaced = Membership::of(observed, wanted).replace;
-            let only =
-                Record { phase: Phase::Running, replaced, ..Record::of_new_cluster(&wanted.names.etcd(), 1) };
-            plan.effects.extend(wanted.runs_etcd().then(|| Effect::apply(etcd::members(wanted, &only))));
+            let replaced = Membership::of(observed, desired).replace;
+            let only = Record {
+                phase: Phase::Running,
+                replaced,
+                ..Record::of_new_cluster(&desired.names.etcd(), 1)
+            };
+            plan.effects.extend(desired.runs_etcd().then(|| Effect::apply(etcd::members(desired, &only))));
             let filled =
-                claims::replaced_by_restore(observed, wanted).filter(|claim| !origin.has_labelled(claim));
+                claims::replaced_by_restore(observed, desired).filter(|claim| !origin.has_labelled(claim));
             plan.effects.extend(filled.map(|claim| super::objects::label(observed, claim)));
             plan.effects.extend(change(observed, next));
         }
@@ -98,10 +101,10 @@ pub(super) fn step(
 
 /// Records each CA before the user replaces any.
 pub(super) fn record_cas(
-    Situation { observed, wanted, certificates, .. }: &Situation<'_>,
+    Situation { observed, desired, certificates, .. }: &Situation<'_>,
 ) -> Option<Effect<Action>> {
     let set = observed.control_plane.as_ref()?;
-    let digests = new_cas::digests_due(observed, wanted, certificates)?;
+    let digests = new_cas::digests_due(observed, desired, certificates)?;
     let what = Kind::StatefulSet.id(&observed.origin.namespace, &set.name);
     Some(annotate(what, &set.uid, &json!({EACH_CA: digests})))
 }

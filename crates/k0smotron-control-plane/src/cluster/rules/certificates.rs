@@ -8,10 +8,10 @@ use k0s::digest;
 use serde_json::json;
 use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Component, Origin};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{nats, worker_proxy};
 use crate::cluster::rules::from_go::{go_template, keys};
 
@@ -19,8 +19,8 @@ pub use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
 pub(crate) use crate::cluster::model::etcd_certificates::EtcdCertificate;
 
 /// The CAs of a cluster, and the key pair for service accounts.
-pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
-    wanted.storage.cas()
+pub fn cas(desired: &Desired<'_>) -> Vec<CertificateType> {
+    desired.storage.cas()
 }
 
 /// Reason and message of condition `CertificatesAvailable` if something is wrong.
@@ -62,7 +62,7 @@ pub struct Certificates {
 /// Checks the Secrets. `has_run`: pods have run with the CAs, so none may be generated any more (H-9). `trusted` is the
 /// digest of the CAs that the running pods were created with.
 pub(crate) fn check(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     secret: &dyn Fn(&str) -> Option<Object<SecretFact>>,
     has_run: bool,
     trusted: Option<&str>,
@@ -70,9 +70,9 @@ pub(crate) fn check(
 ) -> Certificates {
     let mut all = Certificates::default();
     let (mut etcd, mut signer) = (None, None);
-    for purpose in cas(wanted) {
-        let name = wanted.certificate_secret(purpose);
-        let own = is_named(wanted, purpose);
+    for purpose in cas(desired) {
+        let name = desired.certificate_secret(purpose);
+        let own = is_named(desired, purpose);
         let found = secret(&name).map(|found| found.fact);
         let state = check_ca(&name, found.as_ref(), has_run);
         let has_key = state == CaState::Usable;
@@ -104,7 +104,7 @@ pub(crate) fn check(
             signer = Some(certificate.clone());
         }
     }
-    all.digest = digest_of_cas(cas(wanted), |ca| secret(&wanted.certificate_secret(ca))?.fact.certificate);
+    all.digest = digest_of_cas(cas(desired), |ca| secret(&desired.certificate_secret(ca))?.fact.certificate);
     if let (Some(digest), Some(trusted)) = (&all.digest, trusted)
         && digest != trusted
     {
@@ -116,20 +116,20 @@ pub(crate) fn check(
                 .to_owned(),
         );
     }
-    if wanted.runs_etcd() {
-        all.check_etcd_certificates(wanted, secret, etcd.as_ref(), now);
+    if desired.runs_etcd() {
+        all.check_etcd_certificates(desired, secret, etcd.as_ref(), now);
     }
     if all.distrusted {
         // Running pods read new certificates, but not the new CAs.
         all.due.clear();
     } else if let Some(ca) = signer {
-        if let Some(routing) = wanted.spec.routing() {
+        if let Some(routing) = desired.spec.routing() {
             let (name, issued_for) =
-                (wanted.names.worker_proxy(), worker_proxy::issued_for(wanted, &routing, &ca));
-            all.proxy_due = all.is_due(wanted, secret(&name), &issued_for, now);
+                (desired.names.worker_proxy(), worker_proxy::issued_for(desired, &routing, &ca));
+            all.proxy_due = all.is_due(desired, secret(&name), &issued_for, now);
         }
-        if wanted.spec.is_monitored() {
-            all.metrics_due = all.is_due(wanted, secret(&wanted.names.metrics_client()), &ca, now);
+        if desired.spec.is_monitored() {
+            all.metrics_due = all.is_due(desired, secret(&desired.names.metrics_client()), &ca, now);
         }
     }
     all
@@ -185,13 +185,13 @@ impl Certificates {
     /// Whether a certificate that users cannot bring themselves must be issued.
     fn is_due(
         &mut self,
-        wanted: &Wanted<'_>,
+        desired: &Desired<'_>,
         found: Option<Object<SecretFact>>,
         issued_for: &str,
         now: Timestamp,
     ) -> bool {
         let Some(found) = found else { return true };
-        self.is_ours(&wanted.origin, &found) && self.has_come(renewal(&found, issued_for), now)
+        self.is_ours(&desired.origin, &found) && self.has_come(renewal(&found, issued_for), now)
     }
 
     /// Whether it is time for a renewal. If not, the timer is set for it.
@@ -203,15 +203,15 @@ impl Certificates {
 
     fn check_etcd_certificates(
         &mut self,
-        wanted: &Wanted<'_>,
+        desired: &Desired<'_>,
         secret: &dyn Fn(&str) -> Option<Object<SecretFact>>,
         ca: Option<&(String, bool)>,
         now: Timestamp,
     ) {
         let lacks_key = ca.is_some_and(|(_, has_key)| !has_key);
         for certificate in ETCD_CERTIFICATES {
-            let name = certificate.secret(wanted);
-            let own = certificate.purpose().is_some_and(|purpose| is_named(wanted, purpose));
+            let name = certificate.secret(desired);
+            let own = certificate.purpose().is_some_and(|purpose| is_named(desired, purpose));
             match secret(&name) {
                 None if own => self.report(
                     reasons::INVALID_CERTIFICATE_REF,
@@ -227,20 +227,20 @@ impl Certificates {
                 // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
                 // Those that a spec names may be shared.
                 // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.
-                Some(found) if found.cluster.is_some() && !wanted.origin.controls(&found) => {
+                Some(found) if found.cluster.is_some() && !desired.origin.controls(&found) => {
                     let whose = found.controller_name.unwrap_or_default();
                     let message = format!("Secret {name} belongs to {whose}; rename this cluster");
                     self.report(reasons::NOT_OURS, message);
                 }
                 Some(found) if found.labels.contains_key(CLUSTER_UID) => {
                     if let Some((ca, _)) = ca
-                        && self.has_come(renewal(&found, &certificate.issued_for(wanted, ca)), now)
+                        && self.has_come(renewal(&found, &certificate.issued_for(desired, ca)), now)
                     {
                         self.due.push(certificate);
                     }
                 }
-                Some(found) if wanted.origin.controls(&found) => {
-                    let stays = keys::stays(wanted, certificate, self.digest.as_deref());
+                Some(found) if desired.origin.controls(&found) => {
+                    let stays = keys::stays(desired, certificate, self.digest.as_deref());
                     if !stays || self.has_come(last_third(&found), now) {
                         self.due.push(certificate);
                     }
@@ -267,8 +267,8 @@ fn last_third(found: &Object<SecretFact>) -> Option<Timestamp> {
 }
 
 /// A digest of what a kubeconfig is issued for. `ca` is the digest of the CA's certificate.
-pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> String {
-    let spec = wanted.spec;
+pub fn kubeconfig_issued_for(desired: &Desired<'_>, server: &str, ca: &str) -> String {
+    let spec = desired.spec;
     digest(&json!([
         server,
         ca,
@@ -280,32 +280,32 @@ pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> Str
 
 /// Checks the Secret with the kubeconfig.
 pub(crate) fn check_kubeconfig(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     found: Option<&Object<SecretFact>>,
     server: &str,
     ca: &str,
     now: Timestamp,
 ) -> KubeconfigState {
     let Some(found) = found else { return KubeconfigState::Due };
-    if !wanted.origin.ownership(found).is_generated() {
+    if !desired.origin.ownership(found).is_generated() {
         return KubeconfigState::NotOurs;
     }
-    let ours = wanted.origin.labels(Component::Kubeconfig);
-    let mut labels = wanted.spec.kubeconfig_secret_metadata.iter().flat_map(|metadata| &metadata.labels);
+    let ours = desired.origin.labels(Component::Kubeconfig);
+    let mut labels = desired.spec.kubeconfig_secret_metadata.iter().flat_map(|metadata| &metadata.labels);
     if labels.any(|(key, value)| !ours.contains_key(key) && found.labels.get(key) != Some(value)) {
         return KubeconfigState::Due;
     }
     KubeconfigState::of(
         &found.fact,
         found.annotation(ISSUED_FOR),
-        &kubeconfig_issued_for(wanted, server, ca),
+        &kubeconfig_issued_for(desired, server, ca),
         now,
     )
 }
 
 /// Whether the spec names another Secret than the generated one.
-pub(crate) fn is_named(wanted: &Wanted<'_>, purpose: CertificateType) -> bool {
-    wanted.certificate_secret(purpose) != wanted.names.secret(purpose.as_str())
+pub(crate) fn is_named(desired: &Desired<'_>, purpose: CertificateType) -> bool {
+    desired.certificate_secret(purpose) != desired.names.secret(purpose.as_str())
 }
 
 /// Whether it does so for any purpose.

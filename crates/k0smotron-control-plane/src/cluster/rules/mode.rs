@@ -33,7 +33,7 @@ pub enum Cause {
 pub fn operation(observed: &Observed) -> Option<Cause> {
     if observed.stops_for_quorum() {
         Some(Cause::LostQuorum)
-    } else if hibernation::is_wanted(observed) {
+    } else if hibernation::is_desired(observed) {
         Some(Cause::Hibernation)
     } else if request::keeps_down(observed) {
         Some(Cause::Restore)

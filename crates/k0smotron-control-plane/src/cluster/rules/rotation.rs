@@ -10,9 +10,9 @@ use super::pods::hibernation;
 use super::recovery::request;
 use super::storage::{database_in_pod, retention};
 use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inventory::is_config_revision;
 use crate::cluster::objects::keyring::{KEYS, stamp};
 use crate::cluster::rules::mode;
@@ -51,22 +51,22 @@ pub fn error(observed: &Observed) -> Option<ValidationError> {
     encryption::errors(&observed.origin.name, observed.spec.key_generation(), observed.keyring(), loses_data)
 }
 
-pub fn next(observed: &Observed, wanted: &Wanted<'_>) -> Next {
+pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
     if !applies(observed) {
         return Next::Off;
     }
     let restores = request::target(observed).is_some() || request::is_for_new_cluster(observed);
-    let is_fixed = wanted.loses_data_with_its_pod();
+    let is_fixed = desired.loses_data_with_its_pod();
     let busy = [
         (restores || observed.data_phase() == DataPhase::Starting, "the end of the restore"),
         (mode::is_down(observed) || hibernation::is_stopped(observed), "the cluster to wake up"),
     ];
     let next = encryption::next(&Facts {
         cluster: &observed.origin.name,
-        wanted: observed.keyring().filter(|_| is_fixed).map(|ring| ring.generation).or(generation(observed)),
+        desired: observed.keyring().filter(|_| is_fixed).map(|ring| ring.generation).or(generation(observed)),
         found: found(observed),
         had_keys: had_keys(observed),
-        start: (!(restores && request::keeps_down(observed))).then(|| start(observed, wanted)),
+        start: (!(restores && request::keeps_down(observed))).then(|| start(observed, desired)),
         servers: servers(observed),
         busy: busy.into_iter().find_map(|(applies, what)| applies.then_some(what)),
         data_may_be_old: !observed.has_served() || observed.quorum_recovery().is_some(),
@@ -90,10 +90,10 @@ pub fn next(observed: &Observed, wanted: &Wanted<'_>) -> Next {
 }
 
 /// Users can bring their own volume or database for every storage but our etcd.
-fn start(observed: &Observed, wanted: &Wanted<'_>) -> Start {
+fn start(observed: &Observed, desired: &Desired<'_>) -> Start {
     if observed.control_plane.is_some() || !observed.pods.is_empty() {
         Start::Running
-    } else if observed.is_new() && wanted.runs_etcd() {
+    } else if observed.is_new() && desired.runs_etcd() {
         Start::Empty
     } else {
         Start::WithData

@@ -18,7 +18,7 @@ impl Situation<'_> {
             return self.choose_templates();
         }
         self.image_check =
-            self.template.as_ref().and_then(|it| image_check::of(self.observed, &self.wanted, it));
+            self.template.as_ref().and_then(|it| image_check::of(self.observed, &self.desired, it));
         if !self.image_is_unproven() {
             let chosen =
                 [(Set::ControlPlane, self.template.as_ref()), (Set::Etcd, self.etcd_template.as_ref())];

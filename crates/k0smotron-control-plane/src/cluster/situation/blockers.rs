@@ -19,7 +19,7 @@ impl Situation<'_> {
 
     /// The StatefulSet that holds the database, if any does.
     pub(in crate::cluster) fn database(&self) -> Set {
-        if self.wanted.runs_etcd() { Set::Etcd } else { Set::ControlPlane }
+        if self.desired.runs_etcd() { Set::Etcd } else { Set::ControlPlane }
     }
 
     fn has(&self, blocker: Blocker) -> bool {
@@ -41,7 +41,7 @@ impl Situation<'_> {
             Blocker::AnyPvcDeleted => deleted::of(observed).is_some(),
             Blocker::UpgradeBlocked => self.blocked.is_some(),
             Blocker::EtcdUpgradeBlocked => {
-                self.blocked.is_some() && upgrade::blocked_etcd(observed, &self.wanted).is_some()
+                self.blocked.is_some() && upgrade::blocked_etcd(observed, &self.desired).is_some()
             }
             Blocker::ImageUnproven => self.image_is_unproven(),
             Blocker::SnapshotMissing(set) => {

@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use super::Situation;
-use crate::cluster::objects::routes::{Route, wanted_routes};
+use crate::cluster::objects::routes::{Route, desired_routes};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::address::routing;
 
@@ -14,10 +14,10 @@ pub fn exist(situation: &Situation<'_>) -> bool {
     if observed.objects.is_empty() {
         return false;
     }
-    let wanted = wanted_routes(&situation.wanted, observed, false);
+    let desired = desired_routes(&situation.desired, observed, false);
     observed.objects.iter().any(|live| {
         let covers = |route: &Route<'_>| live.fact.hosts.iter().all(|host| route.hosts.contains(host));
-        !wanted.iter().any(|route| route.name == live.name && covers(route))
+        !desired.iter().any(|route| route.name == live.name && covers(route))
     })
 }
 

@@ -107,7 +107,7 @@ impl Situation<'_> {
     fn urgency(&self, set: Set) -> Urgency {
         let is_replaced = set == Set::Etcd
             && self.growths.first().is_some_and(|it| {
-                it.stage() == Stage::ReplacingStatefulSet && it.set().name == self.wanted.names.etcd()
+                it.stage() == Stage::ReplacingStatefulSet && it.set().name == self.desired.names.etcd()
             });
         let cannot_wait = self_growth::cannot_wait(self.observed, set, &self.remounts, is_replaced);
         if cannot_wait { Urgency::Urgent } else { Urgency::Routine }
@@ -126,24 +126,24 @@ impl Situation<'_> {
         pods: &'b [&'b Object<PodFact>],
     ) -> Option<Rollout<'b>> {
         let set = self.observed.control_plane.as_ref()?;
-        let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
+        let after = self.desired.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
         // Go's script does not tell where the data is while the data source cannot be read.
         let is_unknown = go_template::is_in(set) && self.observed.source.missing().is_some();
         // If the data is deleted with the pod, its script restarts the container instead (H-12).
         let keeps_data =
-            !(self.wanted.loses_data_with_its_pod() || script::restarts_itself(set) || is_unknown);
+            !(self.desired.loses_data_with_its_pod() || script::restarts_itself(set) || is_unknown);
         Some(Rollout {
             set,
             pods,
             replicas: self.replicas,
             expires: keeps_data,
-            expiry: keys::expiry(self.observed, &self.wanted),
+            expiry: keys::expiry(self.observed, &self.desired),
             after: after.filter(|_| keeps_data),
             remount: &self.remounts,
             last: None,
-            parallel: self.wanted.runs_nats(),
+            parallel: self.desired.runs_nats(),
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.observed.now).filter(|_| {
+            closed_until: window::closed_until(self.desired.spec, self.observed.now).filter(|_| {
                 !surge::has_begun(self.observed) && self.urgency(Set::ControlPlane) == Urgency::Routine
             }),
             now: self.observed.now,
@@ -166,13 +166,13 @@ impl Situation<'_> {
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.observed.now)
+            closed_until: window::closed_until(self.desired.spec, self.observed.now)
                 .filter(|_| self.etcd_urgency() == Urgency::Routine),
             now: self.observed.now,
         })
     }
 
     fn deadline(&self) -> SignedDuration {
-        SignedDuration::from_secs(i64::from(self.wanted.spec.progress_deadline_seconds()))
+        SignedDuration::from_secs(i64::from(self.desired.spec.progress_deadline_seconds()))
     }
 }

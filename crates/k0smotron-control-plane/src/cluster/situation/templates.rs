@@ -14,7 +14,7 @@ use crate::cluster::rules::storage::{lists, space};
 
 impl Situation<'_> {
     pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
-        self.wanted.without_watch_cache =
+        self.desired.without_watch_cache =
             lists::need_the_database(self.observed) && !self.keeps_watch_cache();
         let held_back = self.permit(Disruption::NewTemplate(Set::ControlPlane, Urgency::Routine)).is_err();
         if let Some(endpoint) = self
@@ -22,7 +22,7 @@ impl Situation<'_> {
             .filter(|_| !held_back && self.observed.origin.go.is_some())
             .map(|it| it.digest())
         {
-            self.conversion = conversion::of_control_plane(self.observed, &self.wanted, &endpoint);
+            self.conversion = conversion::of_control_plane(self.observed, &self.desired, &endpoint);
         }
         self.templates_held_back = held_back || matches!(self.conversion, Conversion::NeedsConsent(_));
         let trusted_cas = self.certificates.digest.clone().unwrap_or_default();
@@ -30,22 +30,22 @@ impl Situation<'_> {
         let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
-                let body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let body = objects::control_plane::template(&self.desired, &discovered, &name);
                 let candidate = Candidate {
-                    inputs: inputs::control_plane(&self.wanted, self.source()),
+                    inputs: inputs::control_plane(&self.desired, self.source()),
                     endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
-                    network: Some(self.wanted.config.network().to_string()),
+                    network: Some(self.desired.config.network().to_string()),
                     data_source: hibernation::data_source(self.observed),
                     body: images::recorded(customise::template(
-                        &self.wanted,
+                        &self.desired,
                         customise::CONTROL_PLANE,
                         body,
                     )?),
                     held_back,
                 };
-                correction::choose(self.observed, &self.wanted, Set::ControlPlane, candidate)
+                correction::choose(self.observed, &self.desired, Set::ControlPlane, candidate)
                     .map(|template| template.still_moving(live, &self.observed.pods))
                     .map(|template| rollback::guard(self.observed, Set::ControlPlane, template, held_back))
                     .map(|template| surge::with_check(self.observed, template))
@@ -65,20 +65,20 @@ impl Situation<'_> {
             return false;
         };
         set.fact.replicas > 0
-            && set.annotation(INPUTS) == Some(&inputs::control_plane(&self.wanted, self.source()))
+            && set.annotation(INPUTS) == Some(&inputs::control_plane(&self.desired, self.source()))
             && set.annotation(ENDPOINT) == Some(&discovered.digest())
             && self.config_name(&discovered).ok() == config_secret(&set.fact.template()["spec"])
     }
 
     fn choose_etcd_template(&mut self, trusted_cas: String) -> Result<(), ValidationError> {
         let held_back = self.permit(Disruption::NewTemplate(Set::Etcd, self.etcd_urgency())).is_err();
-        if conversion::etcd_stays(self.observed, &self.wanted) {
+        if conversion::etcd_stays(self.observed, &self.desired) {
             self.etcd_template = self.observed.etcd.as_ref().map(Template::of);
-        } else if self.wanted.runs_etcd() {
-            let (inputs, mut body) = (inputs::etcd(&self.wanted), objects::etcd::template(&self.wanted));
+        } else if self.desired.runs_etcd() {
+            let (inputs, mut body) = (inputs::etcd(&self.desired), objects::etcd::template(&self.desired));
             let former =
                 self.observed.etcd.as_ref().and_then(|set| rollback::proven_image(self.observed, set));
-            if (former.as_deref().and_then(minor), minor(&self.wanted.etcd_image))
+            if (former.as_deref().and_then(minor), minor(&self.desired.etcd_image))
                 == (Some((3, 5)), Some((3, 6)))
             {
                 objects::etcd::snapshot_early(&mut body);
@@ -93,10 +93,10 @@ impl Situation<'_> {
                 trusted_cas,
                 network: None,
                 data_source: None,
-                body: images::recorded(customise::template(&self.wanted, customise::ETCD, body)?),
+                body: images::recorded(customise::template(&self.desired, customise::ETCD, body)?),
                 held_back,
             };
-            self.etcd_template = correction::choose(self.observed, &self.wanted, Set::Etcd, candidate)
+            self.etcd_template = correction::choose(self.observed, &self.desired, Set::Etcd, candidate)
                 .map(|template| upgrade::with_way_back(self.observed, template))
                 .map(|template| rollback::guard(self.observed, Set::Etcd, template, held_back));
         }
@@ -115,8 +115,8 @@ impl Situation<'_> {
 
     /// Whether the load balancer has addresses in both IP families, if that is worth a restart.
     fn has_both_families(&self) -> Option<bool> {
-        let spec = self.wanted.spec;
+        let spec = self.desired.spec;
         let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
-        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
+        self.service.filter(|_| is_used && !self.desired.loses_data_with_its_pod())?.fact.has_both_families()
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
             reconciled::TYPE,
             false,
             reconciled::DATA_MISSING,
-            loss.message(situation.observed, &situation.wanted),
+            loss.message(situation.observed, &situation.desired),
         )
     });
     // A lost quorum does not count, because members on a node that has stopped reporting may still serve.
@@ -187,7 +187,7 @@ fn functional(observed: &Observed) -> Condition {
 }
 
 fn kubeconfig(situation: &Situation<'_>) -> Condition {
-    let name = situation.wanted.names.secret("kubeconfig");
+    let name = situation.desired.names.secret("kubeconfig");
     if situation.kubeconfig == Some(KubeconfigState::NotOurs) {
         let message =
             format!("somebody else has created Secret {name}, so it is left alone; delete or rename it");
@@ -204,7 +204,7 @@ fn exposed(situation: &Situation<'_>) -> Condition {
     match &situation.exposure {
         Exposure::Waiting(reason, message) => Condition::new(exposed::TYPE, false, *reason, message.clone()),
         Exposure::Known(endpoint) => {
-            let (observed, spec) = (situation.observed, situation.wanted.spec);
+            let (observed, spec) = (situation.observed, situation.desired.spec);
             // Condition `Reconciled` tells of routes that are not in use yet.
             let in_use = observed.routes.next.is_none();
             if let Some((reason, message)) = routing::problem(observed).filter(|_| in_use) {
@@ -251,10 +251,10 @@ fn certificates(situation: &Situation<'_>) -> Condition {
 
 fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     let observed = situation.observed;
-    if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
+    if !k0s::dynamic_config_enabled(&situation.desired.flags) {
         return None;
     }
-    let (_, digest) = dynamic_config::in_force(observed, &situation.wanted);
+    let (_, digest) = dynamic_config::in_force(observed, &situation.desired);
     if let Some(failure) = observed.push_failure(&digest) {
         let reason =
             if failure.refused { config_applied::REJECTED } else { patience::of_config(observed, true) };
@@ -262,7 +262,7 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     }
     let known = observed.known_config();
     // A stored status may have no port, and an upgrade must not make its cluster look stalled.
-    let is_chosen = |port: i32| chosen_agent_port(observed, &situation.wanted) == Some(port);
+    let is_chosen = |port: i32| chosen_agent_port(observed, &situation.desired) == Some(port);
     if known.as_ref().is_some_and(|known| known.digest == digest && known.agent_port.is_none_or(is_chosen)) {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
     }
@@ -276,12 +276,12 @@ fn scaling(situation: &Situation<'_>) -> Condition {
     let Some(set) = &situation.observed.control_plane else {
         return Condition::new(scaling::TYPE, false, scaling::NOT_FOUND, "");
     };
-    let (wanted, present) = (set.fact.replicas, count(situation.observed.pods.len()));
-    let message = format!("{present} of {wanted} pods exist");
-    match present.cmp(&wanted) {
+    let (desired, present) = (set.fact.replicas, count(situation.observed.pods.len()));
+    let message = format!("{present} of {desired} pods exist");
+    match present.cmp(&desired) {
         Ordering::Less => Condition::new(scaling::TYPE, true, scaling::SCALING_UP, message),
         Ordering::Greater => {
-            let message = format!("{present} pods exist, {wanted} are needed");
+            let message = format!("{present} pods exist, {desired} are needed");
             Condition::new(scaling::TYPE, true, scaling::SCALING_DOWN, message)
         }
         Ordering::Equal => {
@@ -343,10 +343,11 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         let message = format!("pods restart when spec.rollout.window opens, at {opening}");
         return Condition::new(up_to_date::TYPE, false, up_to_date::OUTSIDE_WINDOW, message);
     }
-    if let Some(message) = conversion::pending(situation.observed, &situation.wanted, &situation.conversion) {
+    if let Some(message) = conversion::pending(situation.observed, &situation.desired, &situation.conversion)
+    {
         return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
     }
-    let wanted = situation.wanted.spec.effective_replicas();
+    let desired = situation.desired.spec.effective_replicas();
     let (updated, all) = (situation.updated_replicas(), count(observed.pods.len()));
     let [_, etcd] = &rollouts;
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
@@ -364,9 +365,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         return Condition::new(up_to_date::TYPE, false, up_to_date::VOLUMES_GROWING, growth.message() + held);
     }
     // During a surge, the second pod is the only one for a moment.
-    let surges = situation.replicas > wanted;
-    let has_surplus = observed.pods.iter().any(|pod| pod.ordinal() >= Some(wanted));
-    if updated == wanted && all == wanted && !etcd_is_outdated && !surges && !has_surplus {
+    let surges = situation.replicas > desired;
+    let has_surplus = observed.pods.iter().any(|pod| pod.ordinal() >= Some(desired));
+    if updated == desired && all == desired && !etcd_is_outdated && !surges && !has_surplus {
         let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
         let message = announcement.map_or_default(|text| text + held);
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
@@ -379,13 +380,13 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         format!(
             "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
         )
-    } else if updated == wanted && etcd_is_outdated {
+    } else if updated == desired && etcd_is_outdated {
         format!(
             "the pods of etcd {}{held}",
             if held.is_empty() { "restart one at a time" } else { "are not up to date" }
         )
     } else {
-        format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
+        format!("{} of {desired} replicas are up to date{held}", updated.min(desired))
     };
     let why = pod_problem(&situation.observed.pods).map_or_default(|why| format!("; {why}"));
     Condition::new(
@@ -397,7 +398,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
 }
 
 fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
-    let Situation { observed, wanted, .. } = situation;
+    let Situation { observed, desired, .. } = situation;
     let failed = |reason, message: String| Condition::new(reconciled::TYPE, false, reason, message);
     if let Step::Refuse(reason, message) = step {
         return failed(*reason, message.clone());
@@ -428,18 +429,18 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
         let message = format!("{problem}; meanwhile the cluster keeps its address");
         return failed(reconciled::WAITING_FOR_ROUTE, message);
     }
-    let changed_volumes = volumes::changed(observed, wanted);
+    let changed_volumes = volumes::changed(observed, desired);
     if !changed_volumes.is_empty() {
         return failed(reconciled::INVALID_SPEC, ValidationError::join(&changed_volumes));
     }
-    if let Some(refused) = self_growth::refusal(observed, wanted) {
+    if let Some(refused) = self_growth::refusal(observed, desired) {
         return failed(reconciled::EXPANSION_NOT_ALLOWED, refused.message.clone());
     }
-    let mut remarks = preview::remarks(observed, wanted);
-    remarks.extend(volumes::larger(observed, wanted));
-    remarks.extend(validation::warnings(wanted).iter().map(ToString::to_string));
+    let mut remarks = preview::remarks(observed, desired);
+    remarks.extend(volumes::larger(observed, desired));
+    remarks.extend(validation::warnings(desired).iter().map(ToString::to_string));
     remarks.extend(cautions(situation).map(str::to_owned));
-    let warnings = keys::warnings(observed, wanted).into_iter();
+    let warnings = keys::warnings(observed, desired).into_iter();
     remarks.extend(warnings.filter(|(from, _)| *from <= observed.now).map(|(_, text)| text));
     Condition::new(reconciled::TYPE, true, reconciled::RECONCILED, remarks.join("; "))
 }
@@ -451,11 +452,11 @@ fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
         (&observed.spec, observed.storage().is_in_pod() && observed.storage().has_data_source());
     let all = [
         (
-            in_pod && situation.wanted.loses_data_with_its_pod(),
+            in_pod && situation.desired.loses_data_with_its_pod(),
             "the data source names no server, so each pod has its own data, and loses it without a volume",
         ),
         (
-            situation.wanted.loses_data_with_its_pod()
+            situation.desired.loses_data_with_its_pod()
                 && observed.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set)),
             "the certificates of k0s expire a year after its start; restart the container before then, but not the pod, which \
              has the data",

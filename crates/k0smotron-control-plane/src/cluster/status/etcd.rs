@@ -97,10 +97,10 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         };
         return Condition::new(type_, false, etcd_healthy::MEMBER_NOT_READY, message);
     }
-    if record.joining.is_some() || count(all) != membership.wanted {
+    if record.joining.is_some() || count(all) != membership.desired {
         let message = match &situation.member_step {
             MemberStep::Wait(why) if record.joining.is_none() => why.clone(),
-            _ => format!("there are {all} members, {} are needed", membership.wanted),
+            _ => format!("there are {all} members, {} are needed", membership.desired),
         };
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
@@ -143,7 +143,7 @@ fn in_brackets(why: Option<String>) -> String {
 
 /// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.
 fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
-    let origin = &situation.wanted.origin;
+    let origin = &situation.desired.origin;
     let (pods, refusal) = (&situation.observed.etcd_pods, refusal(situation));
     let is_refused = refusal.is_some();
     let why = in_brackets(pod_problem(pods).or(refusal));

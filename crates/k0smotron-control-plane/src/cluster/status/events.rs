@@ -138,7 +138,7 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
         let message = "etcd pods restart one at a time, the leader last";
         events.push(Event::normal(event::ROLLOUT_STARTED, message));
     }
-    let due = situation.certificates.due.iter().map(|certificate| certificate.secret(&situation.wanted));
+    let due = situation.certificates.due.iter().map(|certificate| certificate.secret(&situation.desired));
     for name in due.filter(|name| observed.secret(name).is_some()) {
         let message = format!("the certificate in Secret {name} is renewed");
         events.push(Event::normal(event::CERTIFICATE_RENEWED, message));

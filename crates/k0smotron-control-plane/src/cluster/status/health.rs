@@ -12,15 +12,15 @@ const PLACE: Place = Place { field: "spec.k0sConfig", log: "the pod's log" };
 
 /// Adds their conditions, and returns the next record.
 pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<HealthStatus> {
-    let Situation { observed, wanted, .. } = situation;
+    let Situation { observed, desired, .. } = situation;
     if observed.health.is_none() && observed.status.health.is_none() {
         return None;
     }
-    let (config, findings) = (with_record(observed, wanted), observed.health.as_ref());
+    let (config, findings) = (with_record(observed, desired), observed.health.as_ref());
     let applied = observed
         .known_config()
         .map(|known| known.digest)
-        .filter(|digest| *digest == in_force(observed, wanted).1);
+        .filter(|digest| *digest == in_force(observed, desired).1);
     let record = config.next_record(applied.as_deref(), findings, observed.now);
     let config = &Config { record: record.as_ref(), ..config };
     let report = Report { findings, config, former: &observed.status.conditions, place: PLACE };

@@ -17,7 +17,7 @@ use crate::cluster::situation::Situation;
 
 /// Adds to the other conditions, and returns `status.restore`.
 pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<RestoreStatus> {
-    let Situation { observed, wanted, certificates, .. } = situation;
+    let Situation { observed, desired, certificates, .. } = situation;
     let mut offered = RestoreStatus::default();
     let restoring = restoring(situation, &mut offered);
     let status = restoring.as_ref().map(|_| RestoreStatus {
@@ -27,7 +27,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
         ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
     });
     let cause =
-        restoring.as_ref().filter(|_| request::keeps_down(observed) && !hibernation::is_wanted(observed));
+        restoring.as_ref().filter(|_| request::keeps_down(observed) && !hibernation::is_desired(observed));
     for condition in conditions.iter_mut() {
         if is_being_separated(observed) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
             *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
@@ -57,7 +57,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
                 format!("{snapshot}; {cause}")
             };
         } else if condition.type_ == certificates_available::TYPE
-            && let Some(offer) = new_cas::offer(observed, wanted, certificates)
+            && let Some(offer) = new_cas::offer(observed, desired, certificates)
         {
             let separator = if condition.message.is_empty() { "" } else { "; " };
             condition.message = format!("{}{separator}{offer}", condition.message);
@@ -120,7 +120,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
             .clone()
             .or_else(|| Some((reasons::CHECKING, format!("Snapshot {} is about to be restored", target?)))),
         (None, _) if is_being_separated(observed) => Some((reasons::STARTING, SEPARATING.to_owned())),
-        (None, DataPhase::Starting) if !hibernation::is_wanted(observed) => {
+        (None, DataPhase::Starting) if !hibernation::is_desired(observed) => {
             let problem = pod_problem(&observed.etcd_pods).or_else(|| pod_problem(&observed.pods));
             Some((
                 reasons::STARTING,
@@ -139,7 +139,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
         return condition(!waits, reason, message);
     }
     let snapshot = asked?;
-    let (reason, message) = if hibernation::is_wanted(observed)
+    let (reason, message) = if hibernation::is_desired(observed)
         && (asked != restored || request::confirmed(observed).is_some())
     {
         let message = format!(

@@ -8,8 +8,8 @@ use reconcile::ConditionStatus;
 
 use super::settled::{condition, settled};
 use super::world::{effects, follow, with_spec};
+use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::plan::plan;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::spec::validation::errors;
@@ -90,9 +90,10 @@ fn a_recorded_spec_is_read_back_unchanged() {
          resources: {limits: {memory: 1.5Gi}}\nmounts: [{path: /a, emptyDir: {sizeLimit: 1Gi}}]\n\
          k0sConfig: {spec: {network: {kuberouter: {mtu: 1400}}}}",
     );
-    let wanted =
-        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap();
-    let secret: Secret = reconcile::typed(accepted::record(&wanted)).unwrap();
+    let desired =
+        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+            .unwrap();
+    let secret: Secret = reconcile::typed(accepted::record(&desired)).unwrap();
     assert_eq!(accepted::read(&secret).as_ref(), Some(&observed.spec));
     assert_eq!(workload::SecretFact::from(&secret).digest, accepted::digest(&observed.spec));
 }

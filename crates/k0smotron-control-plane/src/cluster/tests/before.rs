@@ -94,6 +94,6 @@ fn h154_sqlite_without_its_stateful_set_starts_with_its_version_and_is_upgraded_
         observed.status.version = Some("v1.35.7+k0s.0".into());
         observed.spec = with_spec(&spec("v1.36.3+k0s.0", before)).spec;
         start_without_upgrade(&mut observed);
-        assert_eq!(observed.spec.wanted_version(), Some(expected));
+        assert_eq!(observed.spec.desired_version(), Some(expected));
     }
 }

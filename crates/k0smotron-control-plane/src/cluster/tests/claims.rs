@@ -104,8 +104,8 @@ fn h147_existing_pvcs_get_only_the_name_of_their_cluster_and_no_pod_changes() {
         applied(observed, ("PersistentVolumeClaim", &observed.claims[index].name))["metadata"]["labels"]
             .take()
     };
-    let wanted = json!({NAME: "one", "k0smotron.io/cluster-uid": "uid-1"});
-    assert_eq!([0, 1, 2].map(|index| written(&observed, index)), [wanted.clone(), wanted, Value::Null]);
+    let desired = json!({NAME: "one", "k0smotron.io/cluster-uid": "uid-1"});
+    assert_eq!([0, 1, 2].map(|index| written(&observed, index)), [desired.clone(), desired, Value::Null]);
     let [old, new] =
         [&before, &observed].map(|it| applied(it, ("StatefulSet", "kmc-one-etcd"))["spec"].take());
     assert!(old.is_object() && old == new);

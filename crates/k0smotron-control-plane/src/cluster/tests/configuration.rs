@@ -8,7 +8,7 @@ use reconcile::{Effect, Next};
 use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, disposable, settled};
-use super::world::{after, effects, exposed, wanted, with_keys, with_spec};
+use super::world::{after, desired, effects, exposed, with_keys, with_spec};
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::template::NETWORK;
@@ -69,7 +69,7 @@ fn h16_konnectivity_agents_get_the_chosen_node_port_and_lose_it_with_fixed_ports
             panic!("{:?}", effects(&next));
         };
         assert_eq!(config.agent_port, port);
-        assert_eq!(extent(&observed, &wanted(&observed), config), Extent::Konnectivity);
+        assert_eq!(extent(&observed, &desired(&observed), config), Extent::Konnectivity);
         assert_eq!(condition(&next, "ConfigApplied").reason == "Applied", before.is_none());
         // An older manager compares only the digest.
         assert_eq!(config.digest, settled(SQLITE).pushed.unwrap().digest);
@@ -97,7 +97,7 @@ fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
             observed.origin.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
             next.digest = "restored".into();
         }
-        assert_eq!(extent(&observed, &wanted(&observed), &next), expected);
+        assert_eq!(extent(&observed, &desired(&observed), &next), expected);
     }
 }
 

@@ -207,7 +207,7 @@ fn h41_a_patched_configuration_keeps_the_generated_values() {
         json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {sans: [patched], externalAddress: former}}"}});
     let observed = patched(new(""), ("ConfigMap", "cluster-config"), "merge", &text);
     let situation = Situation::of(&observed).unwrap();
-    let whole = config(&situation.wanted, &situation.discovered().unwrap(), None).unwrap();
+    let whole = config(&situation.desired, &situation.discovered().unwrap(), None).unwrap();
     let api = &whole["spec"]["api"];
     assert_eq!((&api["port"], &api["externalAddress"]), (&json!(30443), &json!("10.96.0.10")));
     assert!(
@@ -330,7 +330,7 @@ fn k0s40_the_node_mask_restarts_no_pod_and_survives_a_patch_that_lacks_it() {
         |flags: Value| json!({"network": {"dualStack": dual}, "controllerManager": {"extraArgs": flags}});
     let with = |flags| new(&format!("k0sConfig: {}", json!({"spec": spec(flags)})));
     let observed = with(json!({"v": "2"}));
-    let (pushed, _) = dynamic_part(&super::world::wanted(&observed));
+    let (pushed, _) = dynamic_part(&super::world::desired(&observed));
     assert_eq!(pushed["controllerManager"]["extraArgs"], json!({"v": "2", "node-cidr-mask-size-ipv6": "64"}));
     let unfitted = with(json!({"v": "2", "allocate-node-cidrs": "false"}));
     assert_eq!(applied(&observed, SET), applied(&unfitted, SET));

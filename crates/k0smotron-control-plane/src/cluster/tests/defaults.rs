@@ -327,7 +327,7 @@ fn h160_a_volume_that_no_job_can_share_holds_up_nothing_by_default() {
             "{SQLITE}\npersistence: {{type: pvc, persistentVolumeClaim: {{spec: {{accessModes: [{mode}]}}}}}}\n\
              backup: {{encryptionSecretName: key, s3: {{bucket: backups, secretName: store}}}}"
         ));
-        assert_eq!(before::gate(&observed).is_wanted(Occasion::K0s(1, 37)), waits, "{mode}");
+        assert_eq!(before::gate(&observed).is_desired(Occasion::K0s(1, 37)), waits, "{mode}");
     }
 }
 

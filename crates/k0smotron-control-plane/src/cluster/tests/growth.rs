@@ -149,7 +149,7 @@ fn the_file_system_of_a_former_replica_is_not_waited_for() {
     left.name = "etcd-data-kmc-one-etcd-3".into();
     (left.fact.capacity, left.fact.file_system_pending) = ("2Gi".into(), Some(observed.now));
     observed.claims.push(left);
-    let stage = growth::of(&observed, &validation::wanted(&observed).unwrap())[0].stage();
+    let stage = growth::of(&observed, &validation::desired(&observed).unwrap())[0].stage();
     assert_eq!(stage, growth::Stage::ReplacingStatefulSet);
 }
 

@@ -5,7 +5,7 @@ use reconcile::Effect;
 use serde_json::{Value, json};
 
 use super::settled::{condition, later, settled};
-use super::world::{effects, kind, named, reconciled, running, wanted, with_spec};
+use super::world::{desired, effects, kind, named, reconciled, running, with_spec};
 use crate::cluster::model::facts;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::unpacked::UNPACKED_IMAGE;
@@ -26,7 +26,7 @@ fn asked_for(storage: &str, change: &str) -> Observed {
     let mut observed = settled(&format!("{NOW}\n{storage}"));
     if storage == SQLITE {
         let bound = facts::ClaimFact { phase: "Bound".into(), volume: "data".into(), ..Default::default() };
-        observed.claims.push(named(&observed, &claims::first_with_data(&wanted(&observed)), bound));
+        observed.claims.push(named(&observed, &claims::first_with_data(&desired(&observed)), bound));
     }
     observed.operator.unpacked_k0s_image = Some("own/k0s".into());
     observed.pods[0].fact.node = Some("node".into());

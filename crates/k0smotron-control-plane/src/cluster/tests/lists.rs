@@ -18,7 +18,7 @@ fn flag(observed: &Observed) -> Option<String> {
     let situation = Situation::of(observed).unwrap();
     let discovered = situation.discovered().unwrap();
     assert_eq!(situation.config_name(&discovered).ok(), situation.config_secret);
-    let config = config::config(&situation.wanted, &discovered, None).unwrap();
+    let config = config::config(&situation.desired, &discovered, None).unwrap();
     config["spec"]["api"]["extraArgs"]["watch-cache"].as_str().map(str::to_owned)
 }
 
@@ -42,10 +42,10 @@ fn h150_the_watch_cache_is_off_wherever_a_second_api_server_can_run_on_kine() {
 fn with_the_cache(spec: &str) -> Observed {
     let mut observed = settled(spec);
     let mut situation = Situation::of(&observed).unwrap();
-    situation.wanted.without_watch_cache = false;
+    situation.desired.without_watch_cache = false;
     let discovered = situation.discovered().unwrap();
     let name = situation.config_name(&discovered).unwrap();
-    let template = control_plane::template(&situation.wanted, &discovered, &name);
+    let template = control_plane::template(&situation.desired, &discovered, &name);
     let set = observed.control_plane.as_mut().unwrap();
     let present = config_secret(&set.fact.template()["spec"]).unwrap();
     assert_ne!(name, present);

@@ -123,7 +123,7 @@ fn sqlite_on_an_empty_dir_restarts_empty_and_says_so_once() {
 #[test]
 fn a_single_replica_of_nats_does_not_start_on_an_empty_volume() {
     let observed = with_spec("storage: {type: nats}");
-    let guard = script::guard(&validation::wanted(&observed).unwrap()).unwrap();
+    let guard = script::guard(&validation::desired(&observed).unwrap()).unwrap();
     let guard =
         guard.replace("/var/lib/k0s/manifests/k0s-telemetry/has-data", ".").replace("/nats-data", ".");
     for (files, code) in [("lost+found", 66), ("k0smotron-owner", 66), ("lost+found jetstream", 0)] {

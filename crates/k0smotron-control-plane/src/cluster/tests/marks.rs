@@ -107,7 +107,7 @@ fn start(spec: &str, expected: &str, found: &str, has_data: bool) -> (String, St
     );
     let output = Command::new("sh").args(["-ec", &script, "sh", expected, found]).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    let line = |is_wanted: fn(&&str) -> bool| text.lines().find(is_wanted).unwrap_or_default().to_owned();
+    let line = |is_desired: fn(&&str) -> bool| text.lines().find(is_desired).unwrap_or_default().to_owned();
     let error = line(|it| it.starts_with("Error: "));
     assert_eq!(output.status.code(), Some(if error.is_empty() { 0 } else { 65 }), "{text}");
     (error, line(|it| !it.starts_with("Error: ") && !it.starts_with("cat: ")))

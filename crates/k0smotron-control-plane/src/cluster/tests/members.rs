@@ -6,10 +6,10 @@ use workload::Reach;
 
 use super::settled::{condition, settled, three_members};
 use super::world::{after, effects, exposed, running, with_keys, with_spec};
+use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
-use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::plan::{ClusterPlan, plan};
 use crate::cluster::rules::etcd::membership::Membership;
 
@@ -21,9 +21,10 @@ fn minutes(now: Timestamp, number: i64) -> Timestamp {
 
 /// The answer of etcd, if it is asked: the ordinals of its members, and of those that never started.
 fn asked(mut observed: Observed, members: &[u32], never_started: &[u32]) -> Observed {
-    let wanted =
-        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap();
-    let asks = Membership::of(&observed, &wanted).needs_member_list();
+    let desired =
+        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+            .unwrap();
+    let asks = Membership::of(&observed, &desired).needs_member_list();
     let member = |n: &u32| Member {
         name: format!("kmc-one-etcd-{n}"),
         id: format!("a{n}"),

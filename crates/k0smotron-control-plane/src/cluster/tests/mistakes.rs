@@ -14,9 +14,9 @@ const SQL: &str = "storage: {type: kine, kine: {dataSourceSecretName: db}}";
 /// `spec` in the file that k0s reads.
 fn file(spec: &str, source: &str) -> Value {
     let observed = with_spec(spec);
-    let (wanted, source) = (validation::wanted(&observed).unwrap(), Credentials::DataSource(source.into()));
+    let (desired, source) = (validation::desired(&observed).unwrap(), Credentials::DataSource(source.into()));
     let secret =
-        sample::with_address(&wanted, |it| config::config_secret(&wanted, "a", it, Some(&source))).unwrap();
+        sample::with_address(&desired, |it| config::config_secret(&desired, "a", it, Some(&source))).unwrap();
     serde_json::from_str::<Value>(secret.data["stringData"]["k0s.yaml"].as_str().unwrap()).unwrap()["spec"]
         .take()
 }

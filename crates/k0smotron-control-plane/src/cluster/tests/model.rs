@@ -49,7 +49,7 @@ struct Volume {
 #[derive(Clone, Debug, Default)]
 struct World {
     now: Timestamp,
-    wanted: i32,
+    desired: i32,
     next: u64,
     record: Option<Record>,
     replicas: Option<i32>,
@@ -70,9 +70,9 @@ struct World {
 
 impl World {
     /// `late`: the ordinals of pods for which there is no node yet.
-    fn new(wanted: i32, late: Vec<i32>) -> Self {
+    fn new(desired: i32, late: Vec<i32>) -> Self {
         let (volumes, pod_started) = (vec![None; 8], vec![noon(); 8]);
-        Self { now: noon(), wanted, down: late, volumes, pod_started, ..Self::default() }
+        Self { now: noon(), desired, down: late, volumes, pod_started, ..Self::default() }
     }
 
     fn start_pod(&mut self, ordinal: i32) {
@@ -181,7 +181,7 @@ impl World {
             leaving: None,
             is_kept: false,
             set: SET.into(),
-            wanted: self.wanted,
+            desired: self.desired,
             may_shrink: true,
             record: self.record.clone(),
             replicas: self.replicas,
@@ -313,7 +313,7 @@ impl World {
                     self.volumes[usize::try_from(*ordinal).unwrap()] = None;
                 }
             }
-            Incident::Scale(wanted) => self.wanted = *wanted,
+            Incident::Scale(desired) => self.desired = *desired,
             // If a volume is lost together with the record, a user must report that.
             Incident::DeleteRecord
                 if self.record.as_ref().is_some_and(|record| record.phase == Phase::Running)
@@ -358,9 +358,9 @@ impl World {
             self.let_pods_run();
         }
         let next = self.membership().next();
-        assert_eq!(self.voters(), usize::try_from(self.wanted).unwrap(), "{self:?}, next {next:?}");
+        assert_eq!(self.voters(), usize::try_from(self.desired).unwrap(), "{self:?}, next {next:?}");
         assert_eq!(self.healthy(), self.voters(), "{self:?}, next {next:?}");
-        assert_eq!(self.replicas, Some(self.wanted), "{self:?}, next {next:?}");
+        assert_eq!(self.replicas, Some(self.desired), "{self:?}, next {next:?}");
         assert_eq!(next, MemberStep::Nothing, "{self:?}");
     }
 }
@@ -429,11 +429,11 @@ proptest! {
     /// H-30, H-31: also if there is no node yet for some of the initial members.
     #[test]
     fn no_step_costs_the_quorum_and_etcd_gets_its_desired_size(
-        wanted in prop_oneof![Just(1), Just(3), Just(5)],
+        desired in prop_oneof![Just(1), Just(3), Just(5)],
         late in proptest::collection::vec(0..5, 0..3),
         incidents in proptest::collection::vec(incident(), 0..60),
     ) {
-        let mut world = World::new(wanted, late);
+        let mut world = World::new(desired, late);
         for incident in &incidents {
             world.happens(incident);
             world.reconcile(matches!(incident, Incident::Kill));
@@ -455,7 +455,7 @@ proptest! {
             world.reconcile(matches!(incident, Incident::Kill));
             world.let_pods_run();
         }
-        world.wanted = 1;
+        world.desired = 1;
         world.settles();
     }
 }

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::settled::{ETCD, later, settled};
-use super::world::{changed, effects, reconciled, wanted, with_spec};
+use super::world::{changed, desired, effects, reconciled, with_spec};
 use crate::cluster::decide;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::plan::plan;
@@ -25,9 +25,10 @@ fn h104_an_overdrawn_quota_holds_back_only_restarts_that_do_not_free_enough() {
         let refusal = format!(
             "exceeded quota: q, requested: memory={memory}, used: memory=2560Mi, limited: memory=2Gi"
         );
-        let (wanted, objects) = (wanted(&observed), preview::objects(&observed, &wanted(&observed)).unwrap());
+        let (desired, objects) =
+            (desired(&observed), preview::objects(&observed, &desired(&observed)).unwrap());
         assert_eq!(
-            objects.iter().any(|it| preview::is_lasting(&observed, &wanted, &it.object, &refusal)),
+            objects.iter().any(|it| preview::is_lasting(&observed, &desired, &it.object, &refusal)),
             is_held
         );
     }

@@ -123,8 +123,8 @@ fn clusters_that_neither_claim_nor_route_a_host_name_do_not_decide_its_owner() {
     for case in 0..1 << 9 {
         let (mut all, mut routed) = (Vec::new(), Vec::new());
         for (at, (name, created)) in [("a", 2), ("b", 1), ("c", 2)].into_iter().enumerate() {
-            let [wanted, held, route] = [0, 1, 2].map(|bit| ["g", "h"][(case >> (3 * at + bit)) & 1]);
-            all.push(cluster(name, created, wanted, &[held]));
+            let [desired, held, route] = [0, 1, 2].map(|bit| ["g", "h"][(case >> (3 * at + bit)) & 1]);
+            all.push(cluster(name, created, desired, &[held]));
             routed.extend((route == "h").then(|| Key::new("ns", name)));
         }
         let all: Vec<_> = all.iter().collect();

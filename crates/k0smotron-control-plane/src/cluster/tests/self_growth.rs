@@ -6,7 +6,7 @@ use reconcile::{ConditionStatus, Effect};
 use serde_json::json;
 
 use super::settled::{ETCD, KINE, condition, settled};
-use super::world::{applied, changed, effects, named, wanted, with_spec};
+use super::world::{applied, changed, desired, effects, named, with_spec};
 use crate::cluster::model::facts::ClaimFact;
 use crate::cluster::model::members::Database;
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
@@ -214,7 +214,7 @@ fn h128_a_lower_maximum_takes_back_a_request_that_the_provider_has_not_met() {
 
 #[test]
 fn h128_new_volumes_get_the_size_of_the_annotation_or_of_kept_pvcs() {
-    let size = |observed: &Observed| new_volume::capacity(observed, &wanted(observed)).unwrap() >> 30;
+    let size = |observed: &Observed| new_volume::capacity(observed, &desired(observed)).unwrap() >> 30;
     for spec in [of_etcd("maxSize: 8Gi"), of_sqlite("8Gi")] {
         let kept = Observed { etcd: None, control_plane: None, ..with_claims(&spec, "4Gi", "4Gi") };
         assert_eq!(size(&kept), 4);
@@ -238,7 +238,7 @@ fn h128_a_new_cluster_gets_a_volume_that_fits_its_snapshot() {
             with_spec(&format!("{}\nrestore: {{snapshot: old}}", of_etcd(&format!("maxSize: {max}"))));
         let spec = serde_json::from_value(json!({"clusterName": "other", "stored": stored})).unwrap();
         observed.recovery.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
-        assert_eq!(new_volume::capacity(&observed, &wanted(&observed)), Some(expected << 30));
+        assert_eq!(new_volume::capacity(&observed, &desired(&observed)), Some(expected << 30));
     }
 }
 

@@ -4,10 +4,10 @@ use cluster_api::ValidationError;
 use workload::Reach;
 
 use super::world::{after, serving};
+use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
-use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::objects::template::RENDERED;
 use crate::cluster::plan::{ClusterPlan, plan};
@@ -24,9 +24,10 @@ pub fn condition<'a>(plan: &'a ClusterPlan, type_: &str) -> &'a reconcile::Condi
 /// A cluster with this spec for which nothing is to do.
 pub fn settled(spec: &str) -> Observed {
     let mut observed = serving(spec);
-    let wanted =
-        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap();
-    let (_, digest) = dynamic_part(&wanted);
+    let desired =
+        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+            .unwrap();
+    let (_, digest) = dynamic_part(&desired);
     observed.pushed = Some(api::hosted::DynamicConfigStatus {
         digest,
         workload_uid: Some("workload".into()),

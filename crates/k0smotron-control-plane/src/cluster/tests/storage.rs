@@ -92,7 +92,7 @@ fn an_external_etcd_gets_a_prefix_with_the_namespace_and_no_pods() {
     let situation = Situation::of(&observed).unwrap();
     let files = Credentials::Etcd(["ca", "certificate", "key"].map(|text| ByteString(text.into())).into());
     let secret =
-        config_secret(&situation.wanted, "c", &situation.discovered().unwrap(), Some(&files)).unwrap();
+        config_secret(&situation.desired, "c", &situation.discovered().unwrap(), Some(&files)).unwrap();
     assert_eq!(secret.data["data"]["etcd-tls.key"], json!(ByteString("key".into())));
     assert!(secret.data["stringData"]["k0s.yaml"].as_str().unwrap().contains("ns/one"));
 }
@@ -193,7 +193,7 @@ fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
     observed.spec.replicas = Some(100_000);
     assert!(observed.spec.errors().iter().any(|error| error.to_string().contains("at most 7")));
     // A recorded spec is followed without validation, and its owner can edit the record.
-    assert!(nats::config(&validation::wanted(&observed).unwrap()).len() < 2000);
+    assert!(nats::config(&validation::desired(&observed).unwrap()).len() < 2000);
     assert_eq!(with_spec("storage: {etcd: {replicas: 100000}}").spec.etcd_replicas(), 7);
 
     let mut observed = settled(EXTERNAL);

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, later, settled, three_members};
 use super::world::{
-    applied, effects, exposed, named, noon, reconciled, running, wanted, with_keys, with_spec,
+    applied, desired, effects, exposed, named, noon, reconciled, running, with_keys, with_spec,
 };
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
@@ -269,7 +269,7 @@ etcdutl() { [ "$2" = status ] || { mkdir -p recovery/member/snap; step true; { c
         let text = String::new;
         let recovery =
             QuorumRecovery { stage, survivor: text(), claim: text(), confirmation: "c".into(), bump: 1 };
-        let pod = survivor::pod(&wanted(&observed), "pod", &observed.etcd.as_ref().unwrap().fact, &recovery);
+        let pod = survivor::pod(&desired(&observed), "pod", &observed.etcd.as_ref().unwrap().fact, &recovery);
         let mut words: Vec<String> =
             serde_json::from_value(pod.data["spec"]["containers"][0]["command"].clone()).unwrap();
         let script = words[2].replace("/var/lib/k0s/etcd", folder).replace("/run/recovery", folder);

@@ -1,7 +1,7 @@
 //! PVCs that have never had a volume follow the spec, and no others are deleted for that (H-176).
 
 use super::settled::condition;
-use super::world::{applied, effects, exposed, named, reconciled, wanted, with_keys, with_spec};
+use super::world::{applied, desired, effects, exposed, named, reconciled, with_keys, with_spec};
 use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
@@ -70,7 +70,7 @@ fn h176_the_pvc_of_a_restore_stays_until_the_spec_changes() {
     let mut observed = stuck(TYPO, CLAIM, TYPO);
     observed.etcd = None;
     observed.claims[0].annotations =
-        new_volume::claim(&observed, &wanted(&observed), "r").metadata.annotations.unwrap();
+        new_volume::claim(&observed, &desired(&observed), "r").metadata.annotations.unwrap();
     assert!(deleted(&observed).is_empty());
     observed.spec = with_spec(RIGHT).spec;
     assert_eq!(deleted(&observed), [format!("PersistentVolumeClaim {CLAIM}")]);

@@ -13,13 +13,13 @@ use serde_json::json;
 use workload::keys::{ISSUED_FOR, issued};
 
 use crate::cluster::act::Action;
+use crate::cluster::model::desired::{Desired, Operator, Running};
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::facts::{
     ClaimFact, ConfigMapFact, Object, PodFact, SecretFact, ServiceFact, SetFact, config_secret,
 };
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
 use crate::cluster::model::names::Names;
-use crate::cluster::model::wanted::{Operator, Running, Wanted};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 use crate::cluster::rules::address::exposure::kubeconfig_server;
@@ -62,8 +62,8 @@ pub fn with_spec(spec: &str) -> Observed {
     ))
 }
 
-pub fn wanted(observed: &Observed) -> Wanted<'_> {
-    Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap()
+pub fn desired(observed: &Observed) -> Desired<'_> {
+    Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap()
 }
 
 pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> {
@@ -85,9 +85,9 @@ pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> 
 
 /// Its Service has an address.
 pub fn exposed(mut observed: Observed) -> Observed {
-    let name = wanted(&observed).service_name();
+    let name = desired(&observed).service_name();
     let mut fact = ServiceFact { cluster_ips: vec!["10.96.0.10".to_owned()], ..ServiceFact::default() };
-    if wanted(&observed).node_ports_are_chosen() {
+    if desired(&observed).node_ports_are_chosen() {
         fact.node_ports = [("api".into(), observed.spec.api_port()), ("konnectivity".into(), 32529)].into();
     }
     observed.services.push(named(&observed, &name, fact));
@@ -99,9 +99,9 @@ pub fn with_keys(mut observed: Observed) -> Observed {
     let year = jiff::SignedDuration::from_hours(365 * 24);
     let validity = Some((observed.now, observed.now.checked_add(year).unwrap()));
     let mut secrets = Vec::new();
-    let wanted = wanted(&observed);
-    for purpose in cas(&wanted) {
-        let name = wanted.certificate_secret(purpose);
+    let desired = desired(&observed);
+    for purpose in cas(&desired) {
+        let name = desired.certificate_secret(purpose);
         let fact = SecretFact {
             digests: ["tls.crt", "tls.key"].into_iter().map(|key| (key.into(), String::new())).collect(),
             certificate: Some(format!("digest of {name}")),
@@ -110,9 +110,9 @@ pub fn with_keys(mut observed: Observed) -> Observed {
         };
         secrets.push(named(&observed, &name, fact));
     }
-    if wanted.runs_etcd() {
+    if desired.runs_etcd() {
         for certificate in ETCD_CERTIFICATES {
-            let name = certificate.secret(&wanted);
+            let name = certificate.secret(&desired);
             let fact = SecretFact {
                 digest: "d".into(),
                 certificate: Some(name.clone()),
@@ -121,7 +121,7 @@ pub fn with_keys(mut observed: Observed) -> Observed {
             };
             let mut secret = named(&observed, &name, fact);
             let purpose =
-                certificate.issued_for(&wanted, &format!("digest of {}-etcd", observed.origin.name));
+                certificate.issued_for(&desired, &format!("digest of {}-etcd", observed.origin.name));
             secret.annotations.insert(ISSUED_FOR.to_owned(), issued(&purpose, "d"));
             secrets.push(secret);
         }
@@ -268,7 +268,7 @@ pub fn serving(spec: &str) -> Observed {
         let next = plan(&observed);
         observed = running(after(observed, &next));
     }
-    let purpose = kubeconfig_issued_for(&wanted(&observed), &server(&observed), "digest of one-ca");
+    let purpose = kubeconfig_issued_for(&desired(&observed), &server(&observed), "digest of one-ca");
     let year = jiff::SignedDuration::from_hours(365 * 24);
     let validity = Some((observed.now, observed.now.checked_add(year).unwrap()));
     for secret in &mut observed.secrets {
@@ -281,13 +281,13 @@ pub fn serving(spec: &str) -> Observed {
 }
 
 fn server(observed: &Observed) -> String {
-    let wanted = wanted(observed);
+    let desired = desired(observed);
     let endpoint = Endpoint {
         host: observed.spec.pinned_address().unwrap_or("10.96.0.10").to_owned(),
-        port: wanted.spec.api_port(),
+        port: desired.spec.api_port(),
         node: None,
     };
-    kubeconfig_server(&wanted, &endpoint)
+    kubeconfig_server(&desired, &endpoint)
 }
 
 /// The kind of an object.

@@ -186,9 +186,9 @@ async fn long_run_t1_a_manager_that_is_killed_after_each_write_comes_to_the_same
         r#"{"metadata": {"ownerReferences": null}}"#,
     ])?;
     let manager = KilledManager::start(world.managers.clone(), Killed::AfterWrite(1));
-    let reaches = async |name: &str, wanted: &dyn Fn(&api::HostedCluster) -> bool| {
+    let reaches = async |name: &str, desired: &dyn Fn(&api::HostedCluster) -> bool| {
         // All clusters share managers that write once each, so one of them can wait for over a hundred starts.
-        let is_reached = || async { anyhow::Ok(wanted(&world.clusters().get(name).await?)) };
+        let is_reached = || async { anyhow::Ok(desired(&world.clusters().get(name).await?)) };
         while !is_reached().await? {
             let kills = manager.kills();
             anyhow::ensure!(kills < 300, "the writes do not end: {:?}", manager.writes());

@@ -102,7 +102,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
         let spec = &all[&format!("Deployment {name}")]["spec"];
         assert_eq!(all[&format!("PodDisruptionBudget {name}")]["spec"]["selector"], spec["selector"]);
         assert_eq!(spec["replicas"], 2);
-        for (field, wanted) in [
+        for (field, desired) in [
             ("containers/0/image", json!(format!("example.com:5000/m:{}", release::TAG))),
             (
                 "containers/0/resources",
@@ -119,7 +119,7 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
             ("priorityClassName", json!("p")),
             ("affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0/weight", json!(100)),
         ] {
-            assert_eq!(spec.pointer(&format!("/template/spec/{field}")), Some(&wanted), "{field} of {name}");
+            assert_eq!(spec.pointer(&format!("/template/spec/{field}")), Some(&desired), "{field} of {name}");
         }
     }
     let manager =

@@ -29,8 +29,8 @@ pub async fn k_36_a_second_apply_by_cluster_api_finds_no_difference(this: &Insta
             let desired = desired(&stored, version, &namespace);
             let api = this.api(desired["kind"].as_str().unwrap(), version, &namespace);
             apply(&api, &desired, PatchParams::apply(MANAGER).force()).await?;
-            let [current, wanted] = dry_runs(&api, &desired).await?;
-            assert_eq!(current, wanted, "{kind} {name} in {version:?}");
+            let [current, after] = dry_runs(&api, &desired).await?;
+            assert_eq!(current, after, "{kind} {name} in {version:?}");
             if kind == "K0smotronControlPlaneTemplate" && name == "k0smotron-remote-2" {
                 k_27_kubectl_scale_is_no_difference(&api, desired).await?;
             }
@@ -42,8 +42,8 @@ pub async fn k_36_a_second_apply_by_cluster_api_finds_no_difference(this: &Insta
 async fn k_27_kubectl_scale_is_no_difference(api: &Api<DynamicObject>, mut desired: Value) -> Result<()> {
     let (name, scale) = (desired["metadata"]["name"].as_str().unwrap(), json!({"spec": {"replicas": 3}}));
     api.patch_scale(name, &PatchParams::default(), &Patch::Merge(scale)).await?;
-    let [current, wanted] = dry_runs(api, &desired).await?;
-    assert_eq!(current, wanted);
+    let [current, after] = dry_runs(api, &desired).await?;
+    assert_eq!(current, after);
     // Unless the topology has replicas.
     desired["spec"]["replicas"] = json!(1);
     let replicas = dry_runs(api, &desired).await?.map(|mut it| it["spec"]["replicas"].take());

@@ -113,12 +113,12 @@ fn end(world: &World, step: &Step) -> Option<End> {
         }
         Step::Settled | Step::Wait(Cause::Deleting(_)) => {
             let is_good = |node: &Node| {
-                let is_wanted = node
+                let is_desired = node
                     .machine
                     .is_some_and(|it| it.version == world.spec.version && it.mark.is_none() && !it.host_gone);
                 node.serves()
                     && node.is_active()
-                    && is_wanted
+                    && is_desired
                     && !world.is_outdated(node)
                     && node.version == world.spec.version
             };

@@ -70,10 +70,10 @@ async fn delete_outdated_pods(run: &TestRun) -> Result<()> {
     loop {
         tokio::time::sleep(std::time::Duration::from_secs(3)).await;
         let path = "-o=jsonpath={.spec.template.metadata.annotations}";
-        let wanted: Value =
+        let desired: Value =
             serde_json::from_str(&ask(run, &["get", "statefulset", "kmc-behind", path]).await?)?;
         let pod = run.get(POD, SERVER).await?;
-        if !pod.is_null() && pod["metadata"]["annotations"][KEYS] != wanted[KEYS] {
+        if !pod.is_null() && pod["metadata"]["annotations"][KEYS] != desired[KEYS] {
             ask(run, &["delete", "pod", SERVER, "--ignore-not-found"]).await?;
         }
     }

@@ -5,10 +5,10 @@ use api::reasons::cluster::control_plane_exposed::{NO_READY_NODE, WAITING_FOR_AD
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{NodeFact, Object, ServiceFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Port;
-use crate::cluster::model::wanted::Wanted;
 
 use crate::cluster::model::endpoint::Endpoint;
 
@@ -37,25 +37,25 @@ pub fn needs_nodes(spec: &api::HostedControlPlaneSpec) -> bool {
 
 /// The endpoint, and when it must be determined again because its node may be away for too long then.
 pub fn exposure(
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     service: &Object<ServiceFact>,
     nodes: &[Object<NodeFact>],
     known: Option<&HostedEndpoint>,
     now: Timestamp,
 ) -> (Exposure, Option<Timestamp>) {
-    if let Some(routing) = wanted.spec.routing() {
+    if let Some(routing) = desired.spec.routing() {
         let endpoint = Endpoint { host: routing.api_host.to_owned(), port: routing.port, node: None };
         return (Exposure::Known(endpoint), None);
     }
-    let chosen = wanted.node_ports_are_chosen().then(|| service.fact.node_port(Port::Api)).flatten();
-    let port = chosen.unwrap_or(wanted.spec.api_port());
+    let chosen = desired.node_ports_are_chosen().then(|| service.fact.node_port(Port::Api)).flatten();
+    let port = chosen.unwrap_or(desired.spec.api_port());
     let at = |host: String, node: Option<String>| Exposure::Known(Endpoint { host, port, node });
     let waiting = |message| (Exposure::Waiting(WAITING_FOR_ADDRESS, message), None);
-    if let Some(pinned) = wanted.spec.pinned_address() {
+    if let Some(pinned) = desired.spec.pinned_address() {
         let bare = pinned.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(pinned);
         return (at(bare.to_owned(), None), None);
     }
-    match wanted.spec.service_type() {
+    match desired.spec.service_type() {
         ServiceType::ClusterIp => match service.fact.cluster_ips.first() {
             Some(ip) => (at(ip.clone(), None), None),
             None => waiting("the Service has no cluster IP yet".to_owned()),
@@ -130,17 +130,17 @@ fn choose<'a>(
 
 /// The server in the kubeconfig. For a Service of type ClusterIP it is the name of the Service, which stays the same
 /// when the Service gets a new address.
-pub fn kubeconfig_server(wanted: &Wanted<'_>, endpoint: &Endpoint) -> String {
-    if wanted.spec.is_internal() {
-        format!("https://{}.{}.svc:{}", wanted.service_name(), wanted.origin.namespace, endpoint.port)
+pub fn kubeconfig_server(desired: &Desired<'_>, endpoint: &Endpoint) -> String {
+    if desired.spec.is_internal() {
+        format!("https://{}.{}.svc:{}", desired.service_name(), desired.origin.namespace, endpoint.port)
     } else {
         format!("https://{}", endpoint.host_and_port())
     }
 }
 
 /// The node port for konnectivity, if Kubernetes has chosen it.
-pub(in crate::cluster) fn chosen_agent_port(observed: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
-    let service = observed.service(&wanted.service_name()).filter(|_| wanted.node_ports_are_chosen())?;
+pub(in crate::cluster) fn chosen_agent_port(observed: &Observed, desired: &Desired<'_>) -> Option<i32> {
+    let service = observed.service(&desired.service_name()).filter(|_| desired.node_ports_are_chosen())?;
     service.fact.node_port(Port::Konnectivity).map(i32::from)
 }
 

@@ -142,9 +142,9 @@ pub fn doubt(observed: &Observed) -> Option<&'static str> {
 /// The host names in the routes of the cluster, and in the specs that it follows and tries.
 pub fn host_names(observed: &Observed) -> Vec<String> {
     let routings = [observed.spec.routing(), target(observed).routing()];
-    let wanted = routings.iter().flatten().flat_map(|routing| [routing.api_host, routing.konnectivity_host]);
+    let desired = routings.iter().flatten().flat_map(|routing| [routing.api_host, routing.konnectivity_host]);
     let routed = observed.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(|host| &*host.name);
-    let mut all: Vec<_> = wanted.chain(routed).map(str::to_owned).collect();
+    let mut all: Vec<_> = desired.chain(routed).map(str::to_owned).collect();
     all.sort();
     all.dedup();
     all

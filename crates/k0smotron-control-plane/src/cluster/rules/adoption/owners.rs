@@ -6,12 +6,12 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Guard, ObjectId, Tie};
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::ownership::Ownership;
 use crate::cluster::model::record::Record;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::recovery::copies;
@@ -51,10 +51,10 @@ pub fn quiet_at(observed: &Observed) -> Option<Timestamp> {
 }
 
 /// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
-pub fn awaited(observed: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
+pub fn awaited(observed: &Observed, desired: &Desired<'_>, record: Option<&Record>) -> Option<String> {
     let labelled: Vec<_> =
         claims::with_data(observed).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
-    let replicas = record.map_or(wanted.spec.effective_replicas(), |record| count(record.members.len()));
+    let replicas = record.map_or(desired.spec.effective_replicas(), |record| count(record.members.len()));
     let is_back =
         labelled.iter().any(|it| is_restored(observed, it))
             || observed.status.conditions.iter().any(|it| {
@@ -67,7 +67,7 @@ pub fn awaited(observed: &Observed, wanted: &Wanted<'_>, record: Option<&Record>
     }
     predecessors(observed).first().filter(|_| !observed.origin.starts_empty())?;
     let is_absent = |item: &Item| item.kind.observed(observed).iter().all(|object| object.name != item.name);
-    let absent: Vec<_> = inventory::needed(wanted).filter(is_absent).collect();
+    let absent: Vec<_> = inventory::needed(desired).filter(is_absent).collect();
     if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
         return Some(format!(
             "this cluster has run before, but one of its CAs is missing; restore Secret {name} from a \
@@ -86,7 +86,7 @@ pub fn awaited(observed: &Observed, wanted: &Wanted<'_>, record: Option<&Record>
 }
 
 /// The patches that make the objects its own again. Those that show the predecessor come after PVCs and CAs.
-pub fn patches<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
+pub fn patches<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect<Action>> {
     let (origin, predecessors) = (&observed.origin, predecessors(observed));
     let labels = json!({CLUSTER_UID: origin.uid});
     let patch = |what, version: &str, metadata: Value| Effect::Patch {
@@ -105,7 +105,7 @@ pub fn patches<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<A
         effects.push(patch(what, &claim.version, json!({"labels": labels})));
     }
     // Budgets are applied or deleted in each reconcile, whoever has left them.
-    for item in inventory::all(wanted).into_iter().filter(|item| item.kind != Kind::PodDisruptionBudget) {
+    for item in inventory::all(desired).into_iter().filter(|item| item.kind != Kind::PodDisruptionBudget) {
         for object in item.kind.observed(observed).into_iter().filter(|it| item.is(it) && !it.deleting) {
             let owner = origin.owner(&object.name);
             let is_due = match origin.ownership(object) {

@@ -69,7 +69,7 @@ pub struct Membership {
     /// The name of the StatefulSet. The names of the members begin with it.
     pub set: String,
     /// The desired number of members.
-    pub wanted: i32,
+    pub desired: i32,
     /// Members may be removed: fewer have been desired for `scaleDownDelaySeconds`.
     pub may_shrink: bool,
     /// The record of the members, if there is one that can be read.
@@ -118,8 +118,8 @@ impl Membership {
             }
             Phase::Running => {
                 record.joining.is_some()
-                    || size < self.wanted
-                    || (size > self.wanted && self.may_shrink)
+                    || size < self.desired
+                    || (size > self.desired && self.may_shrink)
                     || self.replicas.is_some_and(|replicas| replicas != record.pods())
                     // There is a pod without a member between those of members.
                     || record.pods() != size

@@ -5,11 +5,11 @@ use workload::Reach;
 
 use super::defragment;
 use super::membership::Membership;
+use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::Database;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::space::Space;
-use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::rules::mode;
 use crate::cluster::rules::pods::window;
 use crate::cluster::rules::storage::growth::{self, Growth};
@@ -34,23 +34,23 @@ pub fn reachable(observed: &Observed) -> Vec<&Object<PodFact>> {
 
 /// The desired state, if the member list is needed: while members change or one is about to restart. The readiness probe
 /// succeeds only with a quorum, and without one no member answers.
-pub fn for_member_list(observed: &Observed) -> Option<Wanted<'_>> {
+pub fn for_member_list(observed: &Observed) -> Option<Desired<'_>> {
     reachable(observed)
         .first()?
         .fact
         .ready_since
         .filter(|_| observed.storage().runs_etcd() && !mode::is_down(observed))?;
-    let wanted =
-        Wanted::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).ok()?;
+    let desired =
+        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).ok()?;
     let restarting = observed.etcd.as_ref().is_some_and(|set| {
         let outdated = observed.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision);
         let grows = |growth: &Growth<'_>| growth.set().name == set.name && !growth.restarts().is_empty();
-        (outdated || growth::of(observed, &wanted).iter().any(grows))
+        (outdated || growth::of(observed, &desired).iter().any(grows))
             && observed.etcd_pods.len() > 1
             && window::closed_until(&observed.spec, observed.now).is_none()
     });
 
-    (Membership::of(observed, &wanted).needs_member_list() || restarting).then_some(wanted)
+    (Membership::of(observed, &desired).needs_member_list() || restarting).then_some(desired)
 }
 
 /// Adds the last measurement to the observation. Returns whether there is a database to measure.

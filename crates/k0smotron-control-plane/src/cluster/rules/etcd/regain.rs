@@ -132,10 +132,10 @@ fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecover
 
 fn is_cancelled(observed: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
     let has_volume = observed.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
-    let is_wanted = observed.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
+    let is_desired = observed.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
         && lacks_quorum(observed, record)
         && deleted::of(observed).is_none();
-    !has_volume || (recovery.stage == Stage::Checking && !is_wanted)
+    !has_volume || (recovery.stage == Stage::Checking && !is_desired)
 }
 
 /// The record of the new etcd. It gives no pod a file with which it could start without data.

@@ -6,10 +6,10 @@ use jiff::{SignedDuration, Timestamp};
 use workload::keys::{ISSUED_FOR, KubeconfigState};
 
 use super::{go_template, recognition};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::etcd_certificates::EtcdCertificate;
 use crate::cluster::model::labels::FromGo;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::pods::rollout::Expiry;
 
 /// Annotation of the Secret with the etcd client certificate: when its predecessor expires. Go's pods copy the
@@ -25,9 +25,9 @@ const NOTICE: SignedDuration = SignedDuration::from_hours(60 * 24);
 
 /// Whether a certificate of etcd that Go has issued stays as long as one of ours would. That of the server lacks the name of
 /// our client Service, and etcd must have loaded the new one before a conversion. `cas` is the digest of the CAs.
-pub fn stays(wanted: &Wanted<'_>, certificate: EtcdCertificate, cas: Option<&str>) -> bool {
+pub fn stays(desired: &Desired<'_>, certificate: EtcdCertificate, cas: Option<&str>) -> bool {
     certificate != EtcdCertificate::EtcdServer
-        && wanted.origin.go.as_ref().is_some_and(|go| have_same_cas(go, cas))
+        && desired.origin.go.as_ref().is_some_and(|go| have_same_cas(go, cas))
 }
 
 /// Whether the CAs are still those with which Go has issued its certificates. `cas` is their digest.
@@ -36,20 +36,24 @@ fn have_same_cas(go: &FromGo, cas: Option<&str>) -> bool {
 }
 
 /// The value of [`FORMER_END`] for the successor of a certificate.
-pub fn former_end(observed: &Observed, wanted: &Wanted<'_>, certificate: EtcdCertificate) -> Option<String> {
+pub fn former_end(
+    observed: &Observed,
+    desired: &Desired<'_>,
+    certificate: EtcdCertificate,
+) -> Option<String> {
     let is_copied = certificate == EtcdCertificate::ApiserverEtcdClient && go_template::has_go_pods(observed);
-    Some(observed.secret(&certificate.secret(wanted)).filter(|_| is_copied)?.fact.validity?.1.to_string())
+    Some(observed.secret(&certificate.secret(desired)).filter(|_| is_copied)?.fact.validity?.1.to_string())
 }
 
 /// What changes the time at which control plane pods restart for their certificates.
-pub fn expiry(observed: &Observed, wanted: &Wanted<'_>) -> Expiry {
+pub fn expiry(observed: &Observed, desired: &Desired<'_>) -> Expiry {
     let Some(record) =
         recognition::record(observed.control_plane.as_ref()).filter(|_| go_template::has_go_pods(observed))
     else {
         return Expiry::default();
     };
     let copied = || {
-        let secret = observed.secret(&EtcdCertificate::ApiserverEtcdClient.secret(wanted))?;
+        let secret = observed.secret(&EtcdCertificate::ApiserverEtcdClient.secret(desired))?;
         let renewed = secret.fact.validity?.0.checked_add(UNTIL_MOUNTED).ok()?;
         Some((renewed, secret.annotation(FORMER_END)?.parse().ok()?))
     };
@@ -89,7 +93,7 @@ pub fn proxy_lasts(observed: &Observed) -> bool {
 }
 
 /// Certificates that expire unless the user acts: from when to warn, and the warning.
-pub fn warnings(observed: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, String)> {
+pub fn warnings(observed: &Observed, desired: &Desired<'_>) -> Vec<(Timestamp, String)> {
     let Some(record) =
         recognition::record(observed.control_plane.as_ref().filter(|set| go_template::is_in(set)))
     else {
@@ -98,7 +102,7 @@ pub fn warnings(observed: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, Str
     let started = observed
         .pods
         .first()
-        .filter(|_| wanted.loses_data_with_its_pod())
+        .filter(|_| desired.loses_data_with_its_pod())
         .and_then(|it| it.fact.running_since);
     let all = [
         (

@@ -6,10 +6,10 @@ use kube::ResourceExt as _;
 use kube::core::{Selector, SelectorExt as _};
 use reconcile::{Effect, ObjectId};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{BudgetFact, Object};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::policies;
 use crate::cluster::objects::template::Template;
 use crate::cluster::rules::mode;
@@ -18,15 +18,15 @@ use crate::cluster::rules::nodes::only_copy;
 /// Applies the budgets that help, and deletes the others.
 pub fn effects<Action>(
     observed: &Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     record: Option<&Record>,
     [template, etcd_template]: [Option<&Template>; 2],
 ) -> Vec<Effect<Action>> {
-    let of_etcd = record.and_then(|record| policies::budget_of_etcd(wanted, record.members.len()));
-    let mut candidates = [(policies::budget_of_control_plane(wanted), template), (of_etcd, etcd_template)];
+    let of_etcd = record.and_then(|record| policies::budget_of_etcd(desired, record.members.len()));
+    let mut candidates = [(policies::budget_of_control_plane(desired), template), (of_etcd, etcd_template)];
     if only_copy::is_pinned(observed) {
-        candidates[usize::from(wanted.runs_etcd())].0 =
-            policies::budget_of_only_copy(wanted, only_copy::removed(observed));
+        candidates[usize::from(desired.runs_etcd())].0 =
+            policies::budget_of_only_copy(desired, only_copy::removed(observed));
     }
     let is_ours = |budget: &&Object<BudgetFact>| observed.origin.ownership(budget).is_generated();
     let needed = candidates.into_iter().filter_map(|(object, template)| {

@@ -6,9 +6,9 @@ use std::borrow::Cow;
 use jiff::SignedDuration;
 
 use super::rollback;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::{self, DYNAMIC_PART};
 use crate::cluster::objects::template::{self, Candidate, INPUTS, Template};
 use crate::cluster::rules::permits::Set;
@@ -17,14 +17,14 @@ use crate::cluster::rules::permits::Set;
 pub const ANNOTATION: &str = "k0smotron.io/config-correction";
 
 /// Its value.
-pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     let set = observed.control_plane.as_ref()?;
-    due(observed, wanted, set).or_else(|| set.annotation(ANNOTATION).map(str::to_owned))
+    due(observed, desired, set).or_else(|| set.annotation(ANNOTATION).map(str::to_owned))
 }
 
-fn due(observed: &Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> Option<String> {
+fn due(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> Option<String> {
     let mut current = observed.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision);
-    let loses_data = wanted.loses_data_with_its_pod()
+    let loses_data = desired.loses_data_with_its_pod()
         && observed.has_served()
         && current.clone().any(|pod| {
             pod.fact.unready_since.is_some()
@@ -33,28 +33,28 @@ fn due(observed: &Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> Optio
     if loses_data || current.clone().any(|pod| pod.fact.ready_since.is_some()) {
         return None;
     }
-    let deadline = SignedDuration::from_secs(wanted.spec.progress_deadline_seconds().into());
+    let deadline = SignedDuration::from_secs(desired.spec.progress_deadline_seconds().into());
     let is_late = |since| observed.now.duration_since(since) >= deadline;
     let failing = current
         .find(|pod| pod.fact.has_exited() || pod.fact.unready_since.or(pod.created).is_some_and(is_late))?;
     let mounted = observed.secret(failing.fact.config.as_ref()?)?.annotation(DYNAMIC_PART).map(str::to_owned);
     // A stored config Secret may lack that annotation.
     let mounted = mounted.or_else(|| Some(observed.known_config()?.digest));
-    Some(config::dynamic_part(wanted).1).filter(|digest| mounted.as_ref() != Some(digest))
+    Some(config::dynamic_part(desired).1).filter(|digest| mounted.as_ref() != Some(digest))
 }
 
 /// Chooses the template as if the correction, and an image that has never run, were among its inputs. If they were, a
 /// rollback of the manager would restart the pods.
 pub fn choose(
     observed: &Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     which: Set,
     candidate: Candidate,
 ) -> Option<Template> {
     let Some(mut live) = which.of(observed).filter(|_| !candidate.held_back).map(Cow::Borrowed) else {
         return template::choose(which.of(observed), candidate);
     };
-    let digest = if which == Set::ControlPlane { of(observed, wanted) } else { None };
+    let digest = if which == Set::ControlPlane { of(observed, desired) } else { None };
     if live.annotation(ANNOTATION) != digest.as_deref()
         || rollback::gives_up_image(observed, &live, &candidate.body)
     {

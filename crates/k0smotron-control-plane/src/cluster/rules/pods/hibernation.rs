@@ -38,7 +38,7 @@ pub fn data_loss(observed: &Observed) -> Option<&'static str> {
 }
 
 /// Whether the spec asks for hibernation, and nothing blocks it.
-pub fn is_wanted(observed: &Observed) -> bool {
+pub fn is_desired(observed: &Observed) -> bool {
     observed.spec.hibernates() && refusal(observed).is_none()
 }
 

@@ -9,10 +9,10 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 
 use super::rollback;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::unpacked::MISSING_IMAGE;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{image_check, restricted};
 
@@ -44,7 +44,7 @@ pub enum State {
 }
 
 /// The check of this template for the control plane, if it needs one.
-pub fn of(observed: &Observed, wanted: &Wanted<'_>, template: &Template) -> Option<ImageCheck> {
+pub fn of(observed: &Observed, desired: &Desired<'_>, template: &Template) -> Option<ImageCheck> {
     let live =
         observed.control_plane.as_ref().filter(|_| template.is_new && !rollback::is_rolled_back(template))?;
     let image = api::records::image_of(&template.body)?;
@@ -58,7 +58,7 @@ pub fn of(observed: &Observed, wanted: &Wanted<'_>, template: &Template) -> Opti
     let serving = observed.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let node = serving.filter_map(|pod| pod.fact.node.as_deref()).min();
     let facts = &observed.placement.image_check;
-    let variants = image_check::pods(wanted, &template.body, &live.fact, node);
+    let variants = image_check::pods(desired, &template.body, &live.fact, node);
     let pod = variants.get(facts.variant).or(variants.first())?.clone();
     // A check that has begun outlasts the serving pod, whose successor must still get the former template.
     let state = match (facts.pods.iter().find(|it| it.name == pod.name_any()), &facts.refusal) {
@@ -140,9 +140,9 @@ pub fn is_running(observed: &Observed, image: &str) -> bool {
 }
 
 /// Whether the wanted image gives way to the official one (H-172).
-pub fn is_missing(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+pub fn is_missing(observed: &Observed, desired: &Desired<'_>) -> bool {
     let mut pods = observed.pods.iter().chain(&observed.placement.image_check.pods);
-    pods.any(|pod| pod.fact.image == wanted.image && gives_way(observed, &pod.fact))
+    pods.any(|pod| pod.fact.image == desired.image && gives_way(observed, &pod.fact))
 }
 
 /// What to append to the problem of a control plane pod, if its image is the cause.

@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 use super::failure::{self, START_TIMEOUT};
 use super::switch;
 use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact, SetFact, config_secret};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::unpacked::MISSING_IMAGE;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::inputs;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
@@ -142,8 +142,8 @@ pub fn gives_up_image(observed: &Observed, set: &Object<SetFact>, next: &Value) 
 }
 
 /// Whether the spec still asks for a template that was rolled back.
-pub fn hides_a_mistake(observed: &Observed, wanted: &Wanted<'_>) -> bool {
-    let inputs = [inputs::etcd(wanted), inputs::control_plane(wanted, observed.source.digest())];
+pub fn hides_a_mistake(observed: &Observed, desired: &Desired<'_>) -> bool {
+    let inputs = [inputs::etcd(desired), inputs::control_plane(desired, observed.source.digest())];
     Set::BOTH.into_iter().zip(inputs).any(|(which, inputs)| {
         let Some(set) = which.of(observed) else { return false };
         let mut asked = Template::of(set);
@@ -252,14 +252,14 @@ impl<'a> Change<'a> {
 
     /// Another minor version may write before it is Ready, and may have written a restored Snapshot.
     fn can_return(self, from: &Template, to: &LastGood) -> bool {
-        let [wanted, version] = [&from.body, &to.body].map(|body| image_of(body).and_then(minor));
+        let [desired, version] = [&from.body, &to.body].map(|body| image_of(body).and_then(minor));
         // Those that are ending count too.
         let newest = self.pods.iter().filter(|pod| pod.fact.revision == self.set.fact.update_revision);
         let mut started = newest.filter(|pod| pod.fact.running_since.is_some() || pod.fact.has_crashed());
         // A database on an emptyDir has gone with the former pod, so the former template would bring nothing back.
         self.observed.storage().location() != Location::Pod
             && !go_template::is_in(self.set)
-            && (self.observed.data_phase() != DataPhase::Starting || wanted == version)
+            && (self.observed.data_phase() != DataPhase::Starting || desired == version)
             && FINAL.iter().all(|key| from.annotations.get(*key) == to.annotations.get(*key))
             && config_secret(&to.body["spec"]).is_none_or(|name| {
                 self.observed.secret(&name).is_some() && rotation::allows(self.observed, &to.body)

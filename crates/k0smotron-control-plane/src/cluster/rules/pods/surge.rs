@@ -19,8 +19,8 @@ const CHECK: &str = "k0smotron.io/template-checked-by-surge";
 
 /// Whether the only replica waits for a second pod before it restarts.
 pub fn is_possible(observed: &Observed) -> bool {
-    let is_wanted = observed.spec.surges() || (checks(observed) && observed.spec.effective_replicas() == 1);
-    is_wanted && !observed.storage().is_in_pod() && !is_overdue(observed)
+    let is_desired = observed.spec.surges() || (checks(observed) && observed.spec.effective_replicas() == 1);
+    is_desired && !observed.storage().is_in_pod() && !is_overdue(observed)
 }
 
 /// Whether the StatefulSet has [`CHECK`].

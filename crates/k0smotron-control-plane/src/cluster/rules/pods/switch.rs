@@ -8,21 +8,21 @@ use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec};
 use serde_json::Value;
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::restricted::{self, POD_USER};
 use crate::cluster::rules::storage::database_in_pod;
 
 const FIELD: &str = "spec.podSecurity";
 
 /// The errors that depend on the manager's settings, or on what runs.
-pub fn errors(observed: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+pub fn errors(observed: &Observed, desired: &Desired<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
     if observed.spec.is_restricted() {
-        errors = observed.spec.restricted_version_errors(&wanted.version);
-        let repository = Image::of(&wanted.image).name;
+        errors = observed.spec.restricted_version_errors(&desired.version);
+        let repository = Image::of(&desired.image).name;
         let official = [K0S_IMAGE, "docker.io/k0sproject/k0s", &observed.operator.image(K0S_IMAGE)];
         if errors.is_empty() && official.contains(&repository) {
             let remedy = format!(

@@ -10,8 +10,8 @@ use k0s::{UpgradeBlocked, UpgradeFacts, Version};
 
 use super::hibernation;
 use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::{Observed, count};
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::{minor, patch};
 use crate::cluster::objects::template::Template;
 
@@ -31,28 +31,30 @@ const BY_WAKING_UP: &str = "WakingUp";
 const BY_OTHER: &str = "Other";
 
 /// Whether the spec asks for the versions that wrote this Snapshot. What ran since does not matter once it is restored.
-pub(in crate::cluster) fn is_way_back(observed: &Observed, wanted: &Wanted<'_>, snapshot: &str) -> bool {
-    observed.stored(snapshot).is_some_and(|it| it.was_written_by(&wanted.version, minor(&wanted.etcd_image)))
+pub(in crate::cluster) fn is_way_back(observed: &Observed, desired: &Desired<'_>, snapshot: &str) -> bool {
+    observed
+        .stored(snapshot)
+        .is_some_and(|it| it.was_written_by(&desired.version, minor(&desired.etcd_image)))
 }
 
 /// Whether the pods start with such a Snapshot now.
-pub(in crate::cluster) fn starts_over(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+pub(in crate::cluster) fn starts_over(observed: &Observed, desired: &Desired<'_>) -> bool {
     let record = observed.data_record().filter(|it| it.phase == DataPhase::Starting);
-    record.and_then(|it| it.snapshot.as_deref()).is_some_and(|name| is_way_back(observed, wanted, name))
+    record.and_then(|it| it.snapshot.as_deref()).is_some_and(|name| is_way_back(observed, desired, name))
 }
 
 /// Why the version or the etcd image of the spec is not followed.
-pub fn blocked(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    blocker(observed, wanted).map(|(_, message)| message)
+pub fn blocked(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
+    blocker(observed, desired).map(|(_, message)| message)
 }
 
 /// The same as a value of `status.upgradeBlockedBy`.
-pub(in crate::cluster) fn blocked_by(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    blocker(observed, wanted).map(|(cause, _)| cause.to_owned())
+pub(in crate::cluster) fn blocked_by(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
+    blocker(observed, desired).map(|(cause, _)| cause.to_owned())
 }
 
-fn blocker(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
-    if starts_over(observed, wanted) {
+fn blocker(observed: &Observed, desired: &Desired<'_>) -> Option<(&'static str, String)> {
+    if starts_over(observed, desired) {
         return None;
     }
     let image = observed.control_plane.as_ref().and_then(|set| set.fact.image());
@@ -80,7 +82,7 @@ fn blocker(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, St
     let facts = UpgradeFacts {
         running: &running,
         served: &served,
-        target: &wanted.version,
+        target: &desired.version,
         allow_downgrade: allowed.as_ref(),
         kubelets: &kubelets,
     };
@@ -89,10 +91,10 @@ fn blocker(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, St
         return Some((if by_nodes { BY_OLD_KUBELETS } else { BY_OTHER }, blocked.to_string()));
     }
     let other = |message| (BY_OTHER, message);
-    blocked_by_digest(observed, wanted, image.as_deref(), &served)
+    blocked_by_digest(observed, desired, image.as_deref(), &served)
         .map(other)
-        .or_else(|| blocked_by_nodes(observed, wanted))
-        .or_else(|| blocked_etcd(observed, wanted).map(other))
+        .or_else(|| blocked_by_nodes(observed, desired))
+        .or_else(|| blocked_etcd(observed, desired).map(other))
 }
 
 /// The versions of the Ready control plane pods. One whose image does not tell still runs what was reported last.
@@ -113,14 +115,14 @@ fn was_blocked<'a>(observed: &'a Observed, cause: &str, texts: &[&str]) -> Optio
 }
 
 /// The template may wait for the window, so it counts only for members that have no pod.
-pub fn blocked_etcd(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
-    if let Some(why) = removed_flags(wanted) {
+pub fn blocked_etcd(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
+    if let Some(why) = removed_flags(desired) {
         return Some(format!("spec.storage.etcd.args: {why}"));
     }
     let template = observed.etcd.as_ref()?.fact.image();
     let template = template.as_deref();
     let lacks_pods = count(observed.etcd_pods.len()) < observed.etcd.as_ref()?.fact.replicas.max(1);
-    let to = minor(&wanted.etcd_image)?;
+    let to = minor(&desired.etcd_image)?;
     let of_pods = observed.etcd_pods.iter().map(|pod| &*pod.fact.image);
     // An image that has never started has not touched the data. While a member still has the former one, so does etcd.
     let former = untried_from(observed).into_iter().chain(template).chain(of_pods.clone());
@@ -129,7 +131,7 @@ pub fn blocked_etcd(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> 
         is_known && former.filter_map(minor).any(|from| from == to) && !has_started_above(observed, to);
     let images = of_pods.chain(template.filter(|_| lacks_pods));
     let images = images.filter(|image| !(is_revert && minor(image) > Some(to)));
-    if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
+    if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &desired.etcd_image)) {
         return Some(format!(
             "the digest in spec.storage.etcd.image is that of version {former}; set the digest of the new version, or \
              remove the digest until the members have restarted"
@@ -141,7 +143,7 @@ pub fn blocked_etcd(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> 
     {
         return Some(message(from, "only the next minor version is supported"));
     }
-    if let Some(why) = early_patch(observed, &wanted.etcd_image, &images.collect::<Vec<_>>()) {
+    if let Some(why) = early_patch(observed, &desired.etcd_image, &images.collect::<Vec<_>>()) {
         return Some(why);
     }
     // If a hibernation has come before the window, the version in the template has never run with the data.
@@ -155,15 +157,15 @@ pub fn blocked_etcd(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> 
 }
 
 /// Why the wanted etcd would exit on its arguments (H-165).
-fn removed_flags(wanted: &Wanted<'_>) -> Option<String> {
-    minor(&wanted.etcd_image).filter(|it| wanted.runs_etcd() && matches!(it, (3, 7..)))?;
-    let flags = wanted.spec.etcd()?.args.iter().filter(|word| word.starts_with('-'));
+fn removed_flags(desired: &Desired<'_>) -> Option<String> {
+    minor(&desired.etcd_image).filter(|it| desired.runs_etcd() && matches!(it, (3, 7..)))?;
+    let flags = desired.spec.etcd()?.args.iter().filter(|word| word.starts_with('-'));
     k0s::unknown_to_etcd_3_7(flags.filter_map(|flag| flag.trim_start_matches('-').split(['=', ' ']).next()))
 }
 
 /// A minor version may need a late patch of the one before it. Once it has started there is no way back to that.
-fn early_patch(observed: &Observed, wanted: &str, running: &[&str]) -> Option<String> {
-    let (from, first, risk) = match minor(wanted)? {
+fn early_patch(observed: &Observed, desired: &str, running: &[&str]) -> Option<String> {
+    let (from, first, risk) = match minor(desired)? {
         // It reads its members from a table in which older patches leave promoted learners and removed members (K0S-34). A
         // single member was never a learner.
         (3, 6) if observed.etcd.as_ref()?.fact.replicas > 1 => {
@@ -173,7 +175,7 @@ fn early_patch(observed: &Observed, wanted: &str, running: &[&str]) -> Option<St
         _ => return None,
     };
     let is_old = |image: &&&str| minor(image) == Some((3, from)) && patch(image).is_some_and(|it| it < first);
-    let (old, tag) = (running.iter().find(is_old)?, Image::of(wanted).tag?);
+    let (old, tag) = (running.iter().find(is_old)?, Image::of(desired).tag?);
     let is_allowed = observed.origin.annotations.get(ALLOW_UNSAFE_UPDATE).is_some_and(|it| it == tag);
     (!is_allowed && !has_started_above(observed, (3, from))).then(|| {
         format!(
@@ -210,25 +212,25 @@ pub fn with_way_back(observed: &Observed, mut template: Template) -> Template {
 }
 
 /// The version of a running image of etcd, if the wanted one has the same digest and claims another version.
-fn other_etcd_version<'a>(running: &'a str, wanted: &'a str) -> Option<&'a str> {
-    let [running, wanted] = [running, wanted].map(Image::of);
+fn other_etcd_version<'a>(running: &'a str, desired: &'a str) -> Option<&'a str> {
+    let [running, desired] = [running, desired].map(Image::of);
     let version = |image: &Image<'a>| image.tag?.trim_start_matches('v').split('-').next();
-    let same_digest = running.digest? == wanted.digest?;
-    version(&running).filter(|former| same_digest && version(&wanted) != Some(former))
+    let same_digest = running.digest? == desired.digest?;
+    version(&running).filter(|former| same_digest && version(&desired) != Some(former))
 }
 
 /// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.
 fn blocked_by_digest(
     observed: &Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     image: Option<&str>,
     served: &[Version],
 ) -> Option<String> {
-    let digest = Image::of(&wanted.image).digest?;
+    let digest = Image::of(&desired.image).digest?;
     let running = observed.pods.iter().map(|pod| &*pod.fact.image).chain(image).map(Image::of);
     let mut versions =
         running.filter(|image| image.digest == Some(digest)).filter_map(|image| image.k0s_version());
-    let target = Image::of(&wanted.image).k0s_version()?;
+    let target = Image::of(&desired.image).k0s_version()?;
     let former = versions.find(|version| *version != target && served.contains(version))?;
     Some(format!(
         "the digest in spec.image is that of version {former}; set the digest of version {target}, or remove the digest"
@@ -236,29 +238,30 @@ fn blocked_by_digest(
 }
 
 /// Whether an upgrade to another minor version is about to begin, for which the versions of the kubelets must be known.
-pub fn needs_kubelets(observed: &Observed, wanted: &Wanted<'_>) -> bool {
+pub fn needs_kubelets(observed: &Observed, desired: &Desired<'_>) -> bool {
     let runs = observed.status.version.as_ref().and_then(|text| text.parse::<Version>().ok());
     let live = observed.control_plane.as_ref().and_then(|set| set.fact.image());
     let template = live.as_deref().and_then(|image| Image::of(image).k0s_version());
     let minor = |version: &Version| (version.major(), version.minor());
-    let target = minor(&wanted.version);
+    let target = minor(&desired.version);
     runs.zip(template).is_some_and(|(runs, template)| target > minor(&runs) && minor(&template) != target)
 }
 
 /// An upgrade to another minor version cannot be undone. So it does not begin just because the nodes are not known for
 /// a moment.
-fn blocked_by_nodes(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'static str, String)> {
+fn blocked_by_nodes(observed: &Observed, desired: &Desired<'_>) -> Option<(&'static str, String)> {
     let why = observed.workload.as_ref().map(|workload| workload.why_not());
-    if why == Some(None) || !needs_kubelets(observed, wanted) {
+    if why == Some(None) || !needs_kubelets(observed, desired) {
         return None;
     }
     // Old nodes that blocked it before still do, until they are known to be updated.
-    let old_nodes = UpgradeBlocked::OldKubelets { to: wanted.version.clone(), nodes: Vec::new() }.to_string();
+    let old_nodes =
+        UpgradeBlocked::OldKubelets { to: desired.version.clone(), nodes: Vec::new() }.to_string();
     let texts = [old_nodes.split_once(": ")?.0, "kubelets more than "];
     if let Some(message) = was_blocked(observed, BY_OLD_KUBELETS, &texts) {
         return Some((BY_OLD_KUBELETS, message.clone()));
     }
-    if why.is_none() && wakes_up(observed, wanted) {
+    if why.is_none() && wakes_up(observed, desired) {
         return Some((BY_WAKING_UP, WAKING.to_owned()));
     }
     let until = observed.nodes_unknown_since.and_then(|since| since.checked_add(NODES_TIMEOUT).ok());
@@ -271,8 +274,8 @@ fn blocked_by_nodes(observed: &Observed, wanted: &Wanted<'_>) -> Option<(&'stati
 }
 
 /// Whether no pod has been Ready since a hibernation, and it is too early to doubt that one will be.
-fn wakes_up(observed: &Observed, wanted: &Wanted<'_>) -> bool {
-    let deadline = SignedDuration::from_secs(i64::from(wanted.spec.progress_deadline_seconds()));
+fn wakes_up(observed: &Observed, desired: &Desired<'_>) -> bool {
+    let deadline = SignedDuration::from_secs(i64::from(desired.spec.progress_deadline_seconds()));
     let mut ages = observed.pods.iter().filter_map(|pod| Some(observed.now.duration_since(pod.created?)));
     let last = conditions::find(&observed.status.conditions, up_to_date::TYPE);
     let was_asleep = last.is_some_and(|last| last.reason == up_to_date::HIBERNATED)

@@ -50,7 +50,7 @@ pub fn upgrade(observed: &Observed, templates: [(Set, Option<&Template>); 2]) ->
     let (sets, occasions): (Vec<_>, Vec<_>) = raised.unzip();
     let occasion = *occasions
         .first()
-        .filter(|it| gate.is_wanted(**it) && observed.data_phase() == DataPhase::Serving)?;
+        .filter(|it| gate.is_desired(**it) && observed.data_phase() == DataPhase::Serving)?;
     let mut wait = gate.upgrade(occasion, RECENT);
     // A template that no restart follows would let the Snapshot grow old, and any evicted pod would begin the upgrade.
     // Pods restart for a new address in any case.
@@ -90,13 +90,13 @@ pub fn upgrade(observed: &Observed, templates: [(Set, Option<&Template>); 2]) ->
 pub fn start_without_upgrade(observed: &mut Observed) {
     let parse = |text: &str| text.parse::<k0s::Version>().ok().map(|it| (it.major(), it.minor()));
     let (from, to) =
-        (observed.status.version.as_deref().and_then(parse), observed.spec.wanted_version().and_then(parse));
+        (observed.status.version.as_deref().and_then(parse), observed.spec.desired_version().and_then(parse));
     if observed.control_plane.is_none()
         && observed.storage().is_in_pod()
         && observed.data_phase() == DataPhase::Serving
         && from
             .zip(to)
-            .is_some_and(|(from, to)| from < to && gate(observed).is_wanted(Occasion::K0s(to.0, to.1)))
+            .is_some_and(|(from, to)| from < to && gate(observed).is_desired(Occasion::K0s(to.0, to.1)))
     {
         observed.spec.version.clone_from(&observed.status.version);
     }

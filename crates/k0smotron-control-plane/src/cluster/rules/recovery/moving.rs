@@ -27,11 +27,11 @@ pub fn blocker(observed: &Observed, record: &DataRecord) -> Option<(Reason, Stri
             "sqlite can move only with a PVC in spec.persistence, and no mount over it",
         ),
         DataPhase::Replacing => (reasons::NOT_HIBERNATED, "a Snapshot is being restored"),
-        _ if !hibernation::is_wanted(observed) => {
+        _ if !hibernation::is_desired(observed) => {
             (reasons::NOT_HIBERNATED, "before a move, set spec.hibernate to true")
         }
-        _ if validation::wanted(observed)
-            .is_ok_and(|wanted| rollback::hides_a_mistake(observed, &wanted)) =>
+        _ if validation::desired(observed)
+            .is_ok_and(|desired| rollback::hides_a_mistake(observed, &desired)) =>
         {
             (
                 reasons::NOT_PREPARED,

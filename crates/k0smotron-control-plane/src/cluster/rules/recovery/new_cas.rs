@@ -9,8 +9,8 @@ use api::hosted::CertificateType;
 use super::copies;
 use super::phases::{DataStep, Recovery};
 use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::template::{EACH_CA, TRUSTED_CAS};
 use crate::cluster::rules::certificates::{self, Certificates};
 use crate::cluster::rules::pods::hibernation;
@@ -28,25 +28,25 @@ pub fn have_begun(observed: &Observed) -> bool {
 }
 
 /// The CAs that are still to be generated.
-pub fn outdated(observed: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
+pub fn outdated(observed: &Observed, desired: &Desired<'_>) -> Vec<CertificateType> {
     let value = confirmation(observed);
-    let mark = |ca| observed.secret(&wanted.certificate_secret(ca))?.annotation(REPLACE_CAS);
-    wanted
+    let mark = |ca| observed.secret(&desired.certificate_secret(ca))?.annotation(REPLACE_CAS);
+    desired
         .storage
         .cas()
         .into_iter()
-        .filter(|ca| !is_of_user(observed, wanted, *ca) && mark(*ca) != value.as_deref())
+        .filter(|ca| !is_of_user(observed, desired, *ca) && mark(*ca) != value.as_deref())
         .collect()
 }
 
-fn is_of_user(observed: &Observed, wanted: &Wanted<'_>, ca: CertificateType) -> bool {
-    certificates::is_named(wanted, ca)
-        || observed.secret(&wanted.certificate_secret(ca)).is_some_and(|it| !observed.origin.controls(it))
+fn is_of_user(observed: &Observed, desired: &Desired<'_>, ca: CertificateType) -> bool {
+    certificates::is_named(desired, ca)
+        || observed.secret(&desired.certificate_secret(ca)).is_some_and(|it| !observed.origin.controls(it))
 }
 
-fn secrets_of_user(observed: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
-    let of_user = wanted.storage.cas().into_iter().filter(|ca| is_of_user(observed, wanted, *ca));
-    of_user.map(|ca| wanted.certificate_secret(ca)).collect()
+fn secrets_of_user(observed: &Observed, desired: &Desired<'_>) -> Vec<String> {
+    let of_user = desired.storage.cas().into_iter().filter(|ca| is_of_user(observed, desired, *ca));
+    of_user.map(|ca| desired.certificate_secret(ca)).collect()
 }
 
 /// The digests of a CA's certificate and public key. With the old key, forged certificates would stay valid.
@@ -62,25 +62,29 @@ fn recorded(observed: &Observed) -> Option<&str> {
 }
 
 /// The digest of all CAs does not tell which of the user's have new keys.
-fn lacks_digests(observed: &Observed, wanted: &Wanted<'_>) -> bool {
-    recorded(observed).is_none() && !secrets_of_user(observed, wanted).is_empty()
+fn lacks_digests(observed: &Observed, desired: &Desired<'_>) -> bool {
+    recorded(observed).is_none() && !secrets_of_user(observed, desired).is_empty()
 }
 
 /// The value of [`EACH_CA`], if it must be written.
-pub fn digests_due(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+pub fn digests_due(
+    observed: &Observed,
+    desired: &Desired<'_>,
+    certificates: &Certificates,
+) -> Option<String> {
     let trusted = observed.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
-    let is_due = hibernation::is_wanted(observed)
+    let is_due = hibernation::is_desired(observed)
         && !observed.recovery.is_paused
         && certificates.digest.as_deref() == Some(trusted)
-        && !secrets_of_user(observed, wanted).is_empty();
-    let cas = is_due.then(|| wanted.storage.cas())?.into_iter();
-    let each: Vec<_> = cas.flat_map(|ca| digests_of(observed, &wanted.certificate_secret(ca))).collect();
+        && !secrets_of_user(observed, desired).is_empty();
+    let cas = is_due.then(|| desired.storage.cas())?.into_iter();
+    let each: Vec<_> = cas.flat_map(|ca| digests_of(observed, &desired.certificate_secret(ca))).collect();
     let each = format!(",{}", each.join(","));
     (recorded(observed) != Some(&each)).then(|| format!("{trusted}{each}"))
 }
 
 /// Why the CAs cannot be replaced now.
-fn blocker(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+fn blocker(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<String> {
     let is_down =
         hibernation::is_stopped(observed) && observed.pods.is_empty() && observed.etcd_pods.is_empty();
     if copies::are_in_bucket(observed) || observed.control_plane.is_none() {
@@ -90,7 +94,7 @@ fn blocker(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates
         return Some("wait until all pods have ended".to_owned());
     }
     let former = recorded(observed).unwrap_or_default();
-    let mut unchanged = secrets_of_user(observed, wanted);
+    let mut unchanged = secrets_of_user(observed, desired);
     if certificates.distrusted {
         unchanged
             .retain(|name| digests_of(observed, name).any(|digest| former.split(',').any(|it| it == digest)));
@@ -99,14 +103,14 @@ fn blocker(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates
 }
 
 /// The next step, if the CAs are being replaced.
-pub fn next(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<Recovery> {
-    let is_asked = hibernation::is_wanted(observed)
+pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<Recovery> {
+    let is_asked = hibernation::is_desired(observed)
         && observed
             .origin
             .annotations
             .get(REPLACE_CAS)
             .is_some_and(|it| Some(it) == confirmation(observed).as_ref());
-    if !(have_begun(observed) || (is_asked && blocker(observed, wanted, certificates).is_none())) {
+    if !(have_begun(observed) || (is_asked && blocker(observed, desired, certificates).is_none())) {
         return None;
     }
     // The final Snapshot has the old CAs. Another one is taken afterwards.
@@ -115,7 +119,7 @@ pub fn next(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificate
     {
         return Some(Recovery::record(record.serving()));
     }
-    let step = if outdated(observed, wanted).is_empty() {
+    let step = if outdated(observed, desired).is_empty() {
         certificates.digest.clone().map(DataStep::TrustCas)
     } else {
         Some(DataStep::GenerateCas)
@@ -124,14 +128,14 @@ pub fn next(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificate
 }
 
 /// How to replace the CAs. A cluster without backups says so on request, so that a manager upgrade changes no status.
-pub fn offer(observed: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
+pub fn offer(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<String> {
     let is_of_interest =
         observed.origin.annotations.contains_key(REPLACE_CAS) || observed.data_record().is_some();
-    (is_of_interest && hibernation::is_wanted(observed)).then(|| match blocker(observed, wanted, certificates) {
+    (is_of_interest && hibernation::is_desired(observed)).then(|| match blocker(observed, desired, certificates) {
         Some(first) => format!("to replace the CAs, first {first}"),
-        None if lacks_digests(observed, wanted) => format!(
+        None if lacks_digests(observed, desired) => format!(
             "the manager cannot tell whether all of the Secrets {} have new keys; to replace the CAs, which locks out all workers, check that and set the annotation {REPLACE_CAS}={}",
-            secrets_of_user(observed, wanted).join(", "),
+            secrets_of_user(observed, desired).join(", "),
             confirmation(observed).unwrap_or_default()
         ),
         None => format!(

@@ -3,10 +3,10 @@
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::labels::clean;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::{customise, sample};
 use crate::cluster::rules::storage::{claims, volumes};
@@ -15,33 +15,33 @@ use crate::cluster::rules::storage::{claims, volumes};
 pub const CREATED_FOR: &str = "k0smotron.io/restore";
 
 /// The spec of the StatefulSet with the database, which may not exist yet.
-pub fn set_spec(observed: &Observed, wanted: &Wanted<'_>) -> Value {
-    let (part, target) = if wanted.runs_etcd() {
+pub fn set_spec(observed: &Observed, desired: &Desired<'_>) -> Value {
+    let (part, target) = if desired.runs_etcd() {
         (Part::Etcd, customise::ETCD)
     } else {
         (Part::ControlPlane, customise::CONTROL_PLANE)
     };
-    let plain = sample::template(wanted, target);
+    let plain = sample::template(desired, target);
     // A patch that does not fit is reported as an error of the spec.
-    let pod = customise::template(wanted, target, plain.clone()).unwrap_or(plain);
-    let mut set = volumes::stateful_set(observed, wanted, part, 1, &sample::as_new(pod));
-    let _ = customise::declared(wanted, &mut set);
+    let pod = customise::template(desired, target, plain.clone()).unwrap_or(plain);
+    let mut set = volumes::stateful_set(observed, desired, part, 1, &sample::as_new(pod));
+    let _ = customise::declared(desired, &mut set);
     let is_larger =
         |size: &volumes::Size<'_>| Some(&size.set.name) == set.metadata.name.as_ref() && size.grows();
-    if let Some(size) = volumes::sizes(observed, wanted).into_iter().find(is_larger) {
+    if let Some(size) = volumes::sizes(observed, desired).into_iter().find(is_larger) {
         set.data["spec"]["volumeClaimTemplates"] = size.claim_templates().into();
     }
     set.data["spec"].take()
 }
 
 /// Its size in bytes.
-pub fn capacity(observed: &Observed, wanted: &Wanted<'_>) -> Option<u64> {
-    quantity::bytes(claim(observed, wanted, "").data["spec"]["resources"]["requests"]["storage"].as_str()?)
+pub fn capacity(observed: &Observed, desired: &Desired<'_>) -> Option<u64> {
+    quantity::bytes(claim(observed, desired, "").data["spec"]["resources"]["requests"]["storage"].as_str()?)
 }
 
 /// The PVC as its StatefulSet would create it. It gets the label of a PVC with data when it has been filled.
-pub fn claim(observed: &Observed, wanted: &Wanted<'_>, restore: &str) -> DynamicObject {
-    let set = set_spec(observed, wanted);
+pub fn claim(observed: &Observed, desired: &Desired<'_>, restore: &str) -> DynamicObject {
+    let set = set_spec(observed, desired);
     let template = &set["volumeClaimTemplates"][0];
     let map = |value: &Value| -> std::collections::BTreeMap<String, String> {
         serde_json::from_value(value.clone()).unwrap_or_default()
@@ -51,9 +51,9 @@ pub fn claim(observed: &Observed, wanted: &Wanted<'_>, restore: &str) -> Dynamic
     labels.extend(map(&set["selector"]["matchLabels"]));
     annotations.insert(CREATED_FOR.to_owned(), restore.to_owned());
     annotations.insert(volumes::ASKED.to_owned(), set["volumeClaimTemplates"].to_string());
-    let (name, body) = (claims::first_with_data(wanted), clean(json!({"spec": template["spec"]})));
+    let (name, body) = (claims::first_with_data(desired), clean(json!({"spec": template["spec"]})));
     let mut claim =
-        wanted.origin.object_with(("v1", "PersistentVolumeClaim"), &name, labels, annotations, body);
+        desired.origin.object_with(("v1", "PersistentVolumeClaim"), &name, labels, annotations, body);
     claim.metadata.owner_references = None;
     claim
 }

@@ -18,11 +18,11 @@ use serde_json::json;
 
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact, SetFact};
 use crate::cluster::model::names::short;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::QuorumStep;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::script;
 use crate::cluster::rules::adoption::owners::is_restored;
 use crate::cluster::rules::pods::hibernation;
@@ -60,7 +60,7 @@ pub enum DataStep {
 
 /// A Job that should exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WantedJob {
+pub struct DesiredJob {
     /// Its name.
     pub name: String,
     /// The Snapshot that it reads.
@@ -75,7 +75,7 @@ pub struct Recovery {
     /// The next write.
     pub step: Option<DataStep>,
     /// The Job that is needed. All others are deleted.
-    pub job: Option<WantedJob>,
+    pub job: Option<DesiredJob>,
     /// What is going on, with a reason of the condition `Restoring`.
     pub progress: Option<(Reason, String)>,
     /// The PVCs or pods that only the user may delete.
@@ -86,9 +86,9 @@ pub struct Recovery {
 
 impl Recovery {
     /// Derives it.
-    pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Self {
+    pub fn of(observed: &Observed, desired: &Desired<'_>) -> Self {
         let Some(record) = observed.data_record() else { return Self::default() };
-        let rules = Rules { observed, wanted, record, target: request::target(observed) };
+        let rules = Rules { observed, desired, record, target: request::target(observed) };
         let is_repeated =
             |(key, value): &(&str, Option<String>)| observed.origin.annotations.get(*key) == value.as_ref();
         let is_cancelled = record.snapshot.is_some() && record.snapshot.as_deref() != rules.target;
@@ -123,7 +123,7 @@ impl Recovery {
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
     pub observed: &'a Observed,
-    pub wanted: &'a Wanted<'a>,
+    pub desired: &'a Desired<'a>,
     pub record: &'a DataRecord,
     /// The Snapshot to restore.
     pub target: Option<&'a str>,
@@ -143,7 +143,7 @@ impl Rules<'_> {
         let is_futile = target.is_some() && observed.status.version.is_none() && observed.ready() == 0;
         // etcd is saved over the network, so its deleted PVCs are readable for as long as it runs.
         let is_readable =
-            copies::are_here(observed) || (self.wanted.runs_etcd() && deleted::needed(observed).is_some());
+            copies::are_here(observed) || (self.desired.runs_etcd() && deleted::needed(observed).is_some());
         let saves = observed.spec.backup.is_some()
             && is_readable
             && !is_futile
@@ -168,7 +168,7 @@ impl Rules<'_> {
                     .or_else(|| Some(Recovery { job: self.finished_check(snapshot), ..unsaved()? }))
                     .unwrap_or_else(stop)
             }
-            None if saves && hibernation::is_wanted(observed) => stop(),
+            None if saves && hibernation::is_desired(observed) => stop(),
             None => Recovery::default(),
         }
     }
@@ -176,7 +176,7 @@ impl Rules<'_> {
     fn stopping(self) -> Recovery {
         let Self { observed, record, .. } = self;
         let restores = record.snapshot.is_some();
-        if !restores && !hibernation::is_wanted(observed) {
+        if !restores && !hibernation::is_desired(observed) {
             return Recovery::record(record.serving());
         }
         let go_on =
@@ -245,7 +245,7 @@ impl Rules<'_> {
         match target {
             _ if is_outdated => Recovery::record(record.serving()),
             Some(snapshot) => self.before_replacing(snapshot),
-            None if hibernation::is_wanted(observed) => self.unless_down().unwrap_or_default(),
+            None if hibernation::is_desired(observed) => self.unless_down().unwrap_or_default(),
             // Only the record shows whose they are, until they have been taken back.
             None if claims::with_data(observed).any(|it| !it.deleting && is_restored(observed, it)) => {
                 Recovery::default()
@@ -276,9 +276,9 @@ impl Rules<'_> {
     }
 
     /// The Job that has checked a Snapshot. It stays until the record says so, or the check would run again.
-    fn finished_check(self, snapshot: &str) -> Option<WantedJob> {
+    fn finished_check(self, snapshot: &str) -> Option<DesiredJob> {
         let job = self.observed.recovery.jobs.first()?;
-        Some(WantedJob { name: job.name.clone(), snapshot: snapshot.to_owned(), fills: false })
+        Some(DesiredJob { name: job.name.clone(), snapshot: snapshot.to_owned(), fills: false })
     }
 
     /// What to wait for while a pod exists or may be created.
@@ -289,7 +289,7 @@ impl Rules<'_> {
     }
 
     fn has_quorum_since(self, time: Timestamp) -> bool {
-        if !self.wanted.runs_etcd() {
+        if !self.desired.runs_etcd() {
             return true;
         }
         let members = self.observed.etcd_record().unwrap_or_default().members;

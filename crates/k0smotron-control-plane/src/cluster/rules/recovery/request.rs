@@ -7,10 +7,10 @@ use api::snapshot::{Database, Stored};
 
 use super::copies;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::rules::pods::{hibernation, upgrade};
 use crate::cluster::rules::storage::{claims, database_in_pod, space};
@@ -81,7 +81,7 @@ pub fn target(observed: &Observed) -> Option<&str> {
         return confirmed(observed).or(record?.snapshot.as_deref());
     }
     let after_move = || record?.final_snapshot.as_deref().filter(|_| copies::are_in_bucket(observed));
-    confirmed(observed).or_else(after_move).filter(|_| !hibernation::is_wanted(observed))
+    confirmed(observed).or_else(after_move).filter(|_| !hibernation::is_desired(observed))
 }
 
 /// The database, or why no Snapshot can be restored into it.
@@ -97,35 +97,35 @@ pub fn database(observed: &Observed) -> Result<Database, &'static str> {
 }
 
 /// The version of k0s and the image of etcd with which the pods would start.
-pub fn versions(observed: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) {
+pub fn versions(observed: &Observed, desired: &Desired<'_>) -> (k0s::Version, String) {
     let image = |set: &Option<Object<SetFact>>| set.as_ref().and_then(|set| set.fact.image());
     let (k0s, etcd) = (image(&observed.control_plane), image(&observed.etcd));
-    let goes_back = target(observed).is_some_and(|name| upgrade::is_way_back(observed, wanted, name));
-    let stay = !goes_back && upgrade::blocked(observed, wanted).is_some();
+    let goes_back = target(observed).is_some_and(|name| upgrade::is_way_back(observed, desired, name));
+    let stay = !goes_back && upgrade::blocked(observed, desired).is_some();
     let version = k0s.filter(|_| stay).and_then(|image| Image::of(&image).k0s_version());
     (
-        version.unwrap_or_else(|| wanted.version.clone()),
-        etcd.filter(|_| stay).unwrap_or_else(|| wanted.etcd_image.clone()),
+        version.unwrap_or_else(|| desired.version.clone()),
+        etcd.filter(|_| stay).unwrap_or_else(|| desired.etcd_image.clone()),
     )
 }
 
 /// The CAs that must come from the Snapshot, or be generated for a copy.
-pub fn missing_keys(observed: &Observed, wanted: &Wanted<'_>) -> Vec<CertificateType> {
-    wanted
+pub fn missing_keys(observed: &Observed, desired: &Desired<'_>) -> Vec<CertificateType> {
+    desired
         .storage
         .cas()
         .into_iter()
-        .filter(|ca| observed.secret(&wanted.certificate_secret(*ca)).is_none())
+        .filter(|ca| observed.secret(&desired.certificate_secret(*ca)).is_none())
         .collect()
 }
 
 /// Checks all that needs no Job. The error names cause and remedy.
-pub fn fit(observed: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: bool) -> Result<(), String> {
-    let (version, etcd_image) = versions(observed, wanted);
+pub fn fit(observed: &Observed, desired: &Desired<'_>, stored: &Stored, is_copy: bool) -> Result<(), String> {
+    let (version, etcd_image) = versions(observed, desired);
     if let Some(why) = stored.misfit(database(observed)?, &version, minor(&etcd_image)) {
         return Err(why);
     }
-    if let Some(settings) = stored.network.as_ref().and_then(|it| it.missing_in(&wanted.config)) {
+    if let Some(settings) = stored.network.as_ref().and_then(|it| it.missing_in(&desired.config)) {
         return Err(format!(
             "it was taken with another network; restore it into a new cluster with {settings} in \
              spec.k0sConfig.spec.network"
@@ -134,7 +134,7 @@ pub fn fit(observed: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: b
     if let Some(why) = stored.exceeds_quota(space::own_quota(observed), "spec.storage.etcd.args") {
         return Err(why);
     }
-    if wanted.runs_etcd() && stored.etcd_prefix.is_none() {
+    if desired.runs_etcd() && stored.etcd_prefix.is_none() {
         return Err(
             "it was taken from a control plane on machines; restore it into a K0sControlPlane".to_owned()
         );
@@ -146,11 +146,11 @@ pub fn fit(observed: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: b
     {
         return Err(why);
     }
-    for ca in wanted.storage.cas() {
-        let (name, theirs) = (wanted.certificate_secret(ca), keys.get(ca.as_str()));
+    for ca in desired.storage.cas() {
+        let (name, theirs) = (desired.certificate_secret(ca), keys.get(ca.as_str()));
         match observed.secret(&name) {
             Some(ours) if is_copy && theirs.is_some() && ours.fact.certificate.as_ref() == theirs => {
-                let action = if certificates::is_named(wanted, ca) {
+                let action = if certificates::is_named(desired, ca) {
                     "remove it from spec.certificateRefs, or name a Secret with new keys there"
                 } else {
                     "delete it, or give the copy another name"
@@ -159,14 +159,14 @@ pub fn fit(observed: &Observed, wanted: &Wanted<'_>, stored: &Stored, is_copy: b
                     "Secret {name} has a key of the original, which a copy must not share; {action}"
                 ));
             }
-            None if is_copy && certificates::is_named(wanted, ca) => {
+            None if is_copy && certificates::is_named(desired, ca) => {
                 return Err(format!("Secret {name} does not exist; create it with new keys"));
             }
             _ if is_copy => {}
             Some(ours) if theirs.is_some() && ours.fact.certificate.as_ref() != theirs => {
                 return Err(workload::keys::other_keys(&name));
             }
-            None if theirs.is_none() || certificates::is_named(wanted, ca) => {
+            None if theirs.is_none() || certificates::is_named(desired, ca) => {
                 return Err(format!(
                     "Secret {name} does not exist; create it with the keys of the original cluster"
                 ));

@@ -9,7 +9,7 @@ use serde_json::json;
 use snapshot_jobs::{Outcome, job_name};
 
 use super::new_volume::{self, CREATED_FOR};
-use super::phases::{DataStep, RETRY, Recovery, Rules, WantedJob};
+use super::phases::{DataStep, DesiredJob, RETRY, Recovery, Rules};
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::facts::{ClaimFact, Object};
@@ -19,7 +19,7 @@ use crate::cluster::rules::storage::claims;
 impl Rules<'_> {
     /// What is still to do before a Snapshot is known to be usable.
     pub(super) fn unless_checked(self, snapshot: &str) -> Option<Recovery> {
-        let Self { observed, wanted, record, .. } = self;
+        let Self { observed, desired, record, .. } = self;
         let Some(stored) = observed.stored(snapshot) else {
             let why = match observed.recovery.snapshots.get(snapshot).map(api::Snapshot::failure) {
                 Some(Some(_)) => {
@@ -35,7 +35,7 @@ impl Rules<'_> {
                 format!("Snapshot {snapshot} {why}"),
             ));
         };
-        if let Err(why) = request::fit(observed, wanted, stored, request::is_copy(observed, snapshot)) {
+        if let Err(why) = request::fit(observed, desired, stored, request::is_copy(observed, snapshot)) {
             return Some(self.failure(snapshot, &why));
         }
         if record.phase != DataPhase::Starting && record.snapshot.as_deref() == Some(snapshot) {
@@ -44,21 +44,21 @@ impl Rules<'_> {
         let inputs = json!([
             request::confirmation(observed, snapshot),
             stored.sha256,
-            new_volume::capacity(observed, wanted)
+            new_volume::capacity(observed, desired)
         ]);
         self.unless_done(snapshot, reasons::CHECKING, &digest(&inputs))
     }
 
     /// The last steps that a user can cancel.
     pub(super) fn before_replacing(self, snapshot: &str) -> Recovery {
-        let Self { observed, wanted, record, .. } = self;
+        let Self { observed, desired, record, .. } = self;
         if let Some(waiting) = self.unless_checked(snapshot) {
             return waiting;
         }
         if record.snapshot.is_none() {
             return Recovery::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
         }
-        let (expendable, others): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, wanted)
+        let (expendable, others): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| copies::is_expendable(observed, claim));
         let waiting = self.unless_down().or_else(|| self.unless_deleted_by_user(&others));
         waiting.unwrap_or_else(|| self.commit(snapshot, &expendable))
@@ -81,10 +81,10 @@ impl Rules<'_> {
     }
 
     pub(super) fn replacing(self) -> Recovery {
-        let Self { observed, wanted, record, target } = self;
+        let Self { observed, desired, record, target } = self;
         let Some(snapshot) = target else {
             let message =
-                format!("ConfigMap {} names no Snapshot; restore one again", wanted.names.data_record());
+                format!("ConfigMap {} names no Snapshot; restore one again", desired.names.data_record());
             return Recovery::report(reasons::RESTORE_FAILED, message);
         };
         if let Some(waiting) = self.unless_checked(snapshot).or_else(|| self.unless_down()) {
@@ -92,7 +92,7 @@ impl Rules<'_> {
         }
         let restore = request::confirmation(observed, record.snapshot.as_deref().unwrap_or_default());
         let is_released = |claim: &Object<ClaimFact>| claim.deleting || record.released.contains(&claim.uid);
-        let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, wanted)
+        let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| claim.annotation(CREATED_FOR) == Some(&restore) && !is_released(claim));
         if record.snapshot.as_deref() != Some(snapshot) {
             return self.commit(snapshot, &new);
@@ -110,7 +110,7 @@ impl Rules<'_> {
         }
         let filling =
             Recovery::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
-        if !request::missing_keys(observed, wanted).is_empty() || rotation::lacks_restored_keys(observed) {
+        if !request::missing_keys(observed, desired).is_empty() || rotation::lacks_restored_keys(observed) {
             return filling.with(DataStep::RestoreKeys(snapshot.to_owned()));
         }
         let Some(claim) = new.first() else { return filling.with(DataStep::CreateClaim(restore)) };
@@ -163,7 +163,7 @@ impl Rules<'_> {
     fn unless_done(self, snapshot: &str, reason: Reason, inputs: &str) -> Option<Recovery> {
         let fills = reason == reasons::FILLING_VOLUME;
         let suffix = format!("{}-{}", if fills { "restore" } else { "check" }, &inputs[..8]);
-        let name = job_name(&self.wanted.names.control_plane(), &suffix);
+        let name = job_name(&self.desired.names.control_plane(), &suffix);
         let running = |what: &str| Recovery::report(reason, format!("Snapshot {snapshot}: {what}"));
         let job = self.observed.recovery.jobs.iter().find(|job| job.name == name);
         let state = match job.map(|job| (&job.outcome, job.failed_since)) {
@@ -181,7 +181,7 @@ impl Rules<'_> {
                 Recovery { timer: again, ..failed }
             }
         };
-        Some(Recovery { job: Some(WantedJob { name, snapshot: snapshot.to_owned(), fills }), ..state })
+        Some(Recovery { job: Some(DesiredJob { name, snapshot: snapshot.to_owned(), fills }), ..state })
     }
 
     fn failure(self, snapshot: &str, why: &str) -> Recovery {

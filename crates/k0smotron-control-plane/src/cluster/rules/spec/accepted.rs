@@ -11,9 +11,9 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::json;
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SecretFact, data_digest};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::secrets;
 
 const KEY: &str = "spec.json";
@@ -42,8 +42,8 @@ pub fn digest(spec: &HostedControlPlaneSpec) -> String {
 }
 
 /// The Secret that records a spec.
-pub fn record(wanted: &Wanted<'_>) -> DynamicObject {
-    secrets::record(wanted, &wanted.names.accepted_spec(), KEY, text(wanted.spec))
+pub fn record(desired: &Desired<'_>) -> DynamicObject {
+    secrets::record(desired, &desired.names.accepted_spec(), KEY, text(desired.spec))
 }
 
 /// The spec in such a Secret.

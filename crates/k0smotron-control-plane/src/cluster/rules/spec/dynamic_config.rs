@@ -4,20 +4,23 @@ use api::hosted::DynamicConfigStatus;
 use serde_json::Value;
 
 use crate::cluster::model::data_record::RESTORES;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::{dynamic_part, with_digest};
 
 /// The spec's dynamic part, with what the status remembers about it.
-pub(in crate::cluster) fn with_record<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> health::Config<'a> {
+pub(in crate::cluster) fn with_record<'a>(
+    observed: &'a Observed,
+    desired: &Desired<'_>,
+) -> health::Config<'a> {
     let ready = observed.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let revisions = ready.map(|pod| pod.fact.revision.clone()).collect();
-    health::Config { wanted: dynamic_part(wanted).0, revisions, record: observed.status.health.as_ref() }
+    health::Config { desired: dynamic_part(desired).0, revisions, record: observed.status.health.as_ref() }
 }
 
 /// What the workload cluster should have, and its digest. It lacks settings that were taken back.
-pub(in crate::cluster) fn in_force(observed: &Observed, wanted: &Wanted<'_>) -> (Value, String) {
-    with_digest(wanted, &with_record(observed, wanted).in_force())
+pub(in crate::cluster) fn in_force(observed: &Observed, desired: &Desired<'_>) -> (Value, String) {
+    with_digest(desired, &with_record(observed, desired).in_force())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,11 +35,11 @@ pub(in crate::cluster) enum Extent {
 
 pub(in crate::cluster) fn extent(
     observed: &Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     next: &DynamicConfigStatus,
 ) -> Extent {
-    let is_empty = wanted.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && wanted.spec.routing().is_none();
-    let may_have_moved = next.agent_port.is_some() || wanted.origin.annotations.contains_key(RESTORES);
+    let is_empty = desired.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && desired.spec.routing().is_none();
+    let may_have_moved = next.agent_port.is_some() || desired.origin.annotations.contains_key(RESTORES);
     match observed.known_config() {
         Some(known) if known.digest == next.digest && known.workload_uid == next.workload_uid => {
             Extent::Konnectivity

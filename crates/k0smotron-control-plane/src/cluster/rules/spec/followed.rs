@@ -49,18 +49,18 @@ pub fn last_valid(
     // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
     let recorded = HostedControlPlaneSpec { hibernate: observed.spec.hibernate, ..recorded };
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
-    let (mut spec, wanted) = (recorded.clone(), recorded.etcd_replicas());
+    let (mut spec, desired) = (recorded.clone(), recorded.etcd_replicas());
     if replicas > recorded.effective_replicas() + i32::from(recorded.surges() || surge::checks(observed)) {
         spec.replicas = Some(replicas);
     }
-    if recorded.backend() == Backend::Members && (members > wanted || spec.etcd_replicas() != wanted) {
+    if recorded.backend() == Backend::Members && (members > desired || spec.etcd_replicas() != desired) {
         let etcd = spec.storage.get_or_insert_default().etcd.get_or_insert_default();
         // While etcd grows, the number of its pods may be even, which a spec must not ask for.
-        etcd.replicas = Some((members.max(wanted) | 1).min(MOST_MEMBERS));
+        etcd.replicas = Some((members.max(desired) | 1).min(MOST_MEMBERS));
     }
     // No user has written this spec, so it has not been validated yet.
     let resized = Observed { spec, followed, ..observed.clone() };
-    let is_valid = resized.spec.errors().is_empty() && validation::wanted(&resized).is_ok();
+    let is_valid = resized.spec.errors().is_empty() && validation::desired(&resized).is_ok();
     (if is_valid { resized.spec } else { recorded }, resized.followed)
 }
 

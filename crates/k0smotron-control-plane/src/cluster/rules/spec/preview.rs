@@ -4,9 +4,9 @@ use cluster_api::ValidationError;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::customise::{self, Customised};
 use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::sample::{as_new, template, with_address};
@@ -15,11 +15,11 @@ use crate::cluster::objects::{config, inputs, routes};
 use crate::cluster::rules::storage::volumes;
 
 /// The objects with fields that come from the spec, after the changes of the user.
-pub fn objects(observed: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
-    with_address(wanted, |discovered| config::config(wanted, discovered, None))?;
+pub fn objects(observed: &Observed, desired: &Desired<'_>) -> Result<Vec<Customised>, ValidationError> {
+    with_address(desired, |discovered| config::config(desired, discovered, None))?;
     let set = |part, target, replicas| {
         let mut set =
-            volumes::stateful_set(observed, wanted, part, replicas, &as_new(template(wanted, target)));
+            volumes::stateful_set(observed, desired, part, replicas, &as_new(template(desired, target)));
         let live = observed.sets().find(|live| Some(&live.name) == set.metadata.name.as_ref());
         if live.and_then(|live| live.fact.go.as_ref()).is_some_and(|go| go.rolls_itself) {
             // Ours is refused until the conversion has begun.
@@ -27,26 +27,28 @@ pub fn objects(observed: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customise
         }
         Some(set)
     };
-    let build = |part: Part| with_address(wanted, |discovered| part.build(wanted, Some(discovered)));
-    let parts = inventory::needed(wanted).filter_map(|Item { part, .. }| match part {
-        Part::ControlPlane => set(part, customise::CONTROL_PLANE, wanted.spec.effective_replicas()),
+    let build = |part: Part| with_address(desired, |discovered| part.build(desired, Some(discovered)));
+    let parts = inventory::needed(desired).filter_map(|Item { part, .. }| match part {
+        Part::ControlPlane => set(part, customise::CONTROL_PLANE, desired.spec.effective_replicas()),
         Part::Etcd => set(part, customise::ETCD, observed.etcd.as_ref().map_or(1, |set| set.fact.replicas)),
         Part::Service | Part::Policy => build(part),
         // Of the others only patches can be wrong.
-        _ => build(part).filter(|object| customise::sources(wanted, object).is_some()),
+        _ => build(part).filter(|object| customise::sources(desired, object).is_some()),
     });
-    let routes = routes::wanted_routes(wanted, &observed.routes, true);
-    let all = parts.chain(routes.iter().map(|route| route.object(wanted)));
-    all.map(|object| customise::apply(wanted, object)).collect()
+    let routes = routes::desired_routes(desired, &observed.routes, true);
+    let all = parts.chain(routes.iter().map(|route| route.object(desired)));
+    all.map(|object| customise::apply(desired, object)).collect()
 }
 
 /// Whether this is a StatefulSet whose running pods the spec would replace.
-pub fn replaces_pods(observed: &Observed, wanted: &Wanted<'_>, object: &DynamicObject) -> bool {
+pub fn replaces_pods(observed: &Observed, desired: &Desired<'_>, object: &DynamicObject) -> bool {
     let (set, pods, inputs) = match customise::target(object) {
-        Some(customise::CONTROL_PLANE) => {
-            (&observed.control_plane, &observed.pods, inputs::control_plane(wanted, observed.source.digest()))
-        }
-        Some(customise::ETCD) => (&observed.etcd, &observed.etcd_pods, inputs::etcd(wanted)),
+        Some(customise::CONTROL_PLANE) => (
+            &observed.control_plane,
+            &observed.pods,
+            inputs::control_plane(desired, observed.source.digest()),
+        ),
+        Some(customise::ETCD) => (&observed.etcd, &observed.etcd_pods, inputs::etcd(desired)),
         _ => return false,
     };
     !pods.is_empty() && set.as_ref().is_some_and(|set| set.annotation(INPUTS) != Some(&inputs))
@@ -69,24 +71,24 @@ pub fn pod_of(set: &DynamicObject) -> Option<DynamicObject> {
 
 /// Whether the refusal of such a pod would outlast the pod that it replaces, which a quota still counts. An overdrawn quota
 /// would not even admit that one again, but asking for less is a way out of it.
-pub fn is_lasting(observed: &Observed, wanted: &Wanted<'_>, set: &DynamicObject, refusal: &str) -> bool {
+pub fn is_lasting(observed: &Observed, desired: &Desired<'_>, set: &DynamicObject, refusal: &str) -> bool {
     let Some(shortage) = Shortage::parse(refusal) else { return true };
     let spec = &set.data["spec"];
     let fits = observed.sets().filter(|live| Some(&live.name) == set.metadata.name.as_ref()).any(|live| {
         spec["replicas"].as_i64() < Some(live.fact.replicas.into())
             || shortage.admits_change(&live.fact.template(), &spec["template"])
     });
-    replaces_pods(observed, wanted, set) && (shortage.is_hopeless() || !fits)
+    replaces_pods(observed, desired, set) && (shortage.is_hopeless() || !fits)
 }
 
 /// What users should know about changes that are applied without an error: that they have no effect.
-pub fn remarks(observed: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
-    if !wanted.spec.is_customised() {
+pub fn remarks(observed: &Observed, desired: &Desired<'_>) -> Vec<String> {
+    if !desired.spec.is_customised() {
         return Vec::new();
     }
-    let all = objects(observed, wanted).unwrap_or_default();
+    let all = objects(observed, desired).unwrap_or_default();
     let mut remarks = Vec::new();
-    for (index, patch) in wanted.spec.patches.iter().enumerate() {
+    for (index, patch) in desired.spec.patches.iter().enumerate() {
         let target = (&*patch.target.kind, &*patch.target.component);
         if target != customise::ENTRYPOINT
             && all.iter().all(|one| customise::target(&one.object) != Some(target))
@@ -98,7 +100,7 @@ pub fn remarks(observed: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
         }
     }
     for Customised { object, restored } in all.iter().filter(|one| !one.restored.is_empty()) {
-        let sources = customise::sources(wanted, object).unwrap_or_default();
+        let sources = customise::sources(desired, object).unwrap_or_default();
         remarks.push(format!("{sources} cannot change {}", restored.join(", ")));
     }
     remarks.dedup();

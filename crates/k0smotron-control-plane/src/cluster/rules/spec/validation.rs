@@ -6,9 +6,9 @@ use cluster_api::ValidationError;
 use serde_json::{Value, json};
 
 use super::preview;
+use crate::cluster::model::desired::{Desired, Operator, Running, config_error};
 use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::{Operator, Running, Wanted, config_error};
 use crate::cluster::objects::template::NETWORK;
 use crate::cluster::objects::{config, restricted, sample, script};
 use crate::cluster::rules::pods::{rollback, switch};
@@ -17,20 +17,20 @@ use crate::cluster::rules::storage::{database_in_pod, lists, marks, volumes};
 
 /// All errors of the spec.
 pub fn errors(observed: &Observed) -> Vec<ValidationError> {
-    let own = match wanted(observed) {
-        Ok(wanted) => {
+    let own = match desired(observed) {
+        Ok(desired) => {
             let mut errors =
-                wanted.spec.check_config(&wanted.config, &wanted.version, ConfigStage::Complete).errors;
+                desired.spec.check_config(&desired.config, &desired.version, ConfigStage::Complete).errors;
             let is_customised = observed.spec.is_customised() && observed.errors.is_empty();
-            let patched = if is_customised { check_patched(&wanted) } else { None };
+            let patched = if is_customised { check_patched(&desired) } else { None };
             if matches!(patched, Some(Ok(()))) {
                 // Other parts also reach the workload cluster, unpatched.
                 errors.retain(|error| !error.path.starts_with("spec.k0sConfig.spec.api."));
             }
             if is_customised && errors.is_empty() {
-                errors.extend(preview::objects(observed, &wanted).err().or_else(|| patched?.err()));
+                errors.extend(preview::objects(observed, &desired).err().or_else(|| patched?.err()));
             }
-            errors.extend(switch::errors(observed, &wanted));
+            errors.extend(switch::errors(observed, &desired));
             errors
         }
         Err(errors) => errors,
@@ -47,21 +47,23 @@ pub fn errors(observed: &Observed) -> Vec<ValidationError> {
 }
 
 /// Checks what patches have made of the k0s configuration; `None` if none applies.
-fn check_patched(wanted: &Wanted<'_>) -> Option<Result<(), ValidationError>> {
+fn check_patched(desired: &Desired<'_>) -> Option<Result<(), ValidationError>> {
     let (path, patched) =
-        sample::with_address(wanted, |discovered| config::patched(wanted, discovered)).ok()??;
-    let found = wanted.spec.check_config(&patched, &wanted.version, ConfigStage::Complete);
+        sample::with_address(desired, |discovered| config::patched(desired, discovered)).ok()??;
+    let found = desired.spec.check_config(&patched, &desired.version, ConfigStage::Complete);
     let Some(first) = found.errors.first() else { return Some(Ok(())) };
     let why = first.to_string().replacen("spec.k0sConfig.", "", 1);
     Some(Err(ValidationError::new(path, "", format!("leaves no valid k0s configuration: {why}"))))
 }
 
 /// The settings in `k0sConfig` that have no effect, or could not be checked.
-pub fn warnings(wanted: &Wanted<'_>) -> Vec<ValidationError> {
-    let check = |_| wanted.spec.check_config(&wanted.config, &wanted.version, ConfigStage::Complete).warnings;
-    let mut all = wanted.spec.k0s_config.as_ref().map_or_default(check);
-    if wanted.spec.is_customised()
-        && let Ok(Some((path, mut patched))) = sample::with_address(wanted, |it| config::patched(wanted, it))
+pub fn warnings(desired: &Desired<'_>) -> Vec<ValidationError> {
+    let check =
+        |_| desired.spec.check_config(&desired.config, &desired.version, ConfigStage::Complete).warnings;
+    let mut all = desired.spec.k0s_config.as_ref().map_or_default(check);
+    if desired.spec.is_customised()
+        && let Ok(Some((path, mut patched))) =
+            sample::with_address(desired, |it| config::patched(desired, it))
     {
         let left_out = patched.leave_out_unreadable(false);
         all.extend(left_out.iter().map(|why| ValidationError::new(&path, "", why.to_string())));
@@ -70,7 +72,7 @@ pub fn warnings(wanted: &Wanted<'_>) -> Vec<ValidationError> {
 }
 
 /// The desired state, or the errors that only this controller can find.
-pub fn wanted(observed: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
+pub fn desired(observed: &Observed) -> Result<Desired<'_>, Vec<ValidationError>> {
     let image = observed.control_plane.as_ref().and_then(|set| rollback::proven_image(observed, set));
     let etcd_image = observed.etcd.as_ref().and_then(|set| rollback::proven_image(observed, set));
     let running = Running {
@@ -84,24 +86,24 @@ pub fn wanted(observed: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
     origin
         .annotations
         .extend(observed.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
-    let mut wanted = Wanted::of(origin, &observed.spec, &running, &observed.operator)?;
-    wanted.keys = observed.keyring().map(pki::KeyringFact::stamp);
-    wanted.mark_id = marks::id(observed);
-    let mut errors = changed_network(observed, &wanted).unwrap_or_default();
-    errors.extend(volumes::replaced(observed, &wanted));
-    errors.extend(database_in_pod::changed_mount(observed, &wanted));
-    if errors.is_empty() { Ok(wanted) } else { Err(errors) }
+    let mut desired = Desired::of(origin, &observed.spec, &running, &observed.operator)?;
+    desired.keys = observed.keyring().map(pki::KeyringFact::stamp);
+    desired.mark_id = marks::id(observed);
+    let mut errors = changed_network(observed, &desired).unwrap_or_default();
+    errors.extend(volumes::replaced(observed, &desired));
+    errors.extend(database_in_pod::changed_mount(observed, &desired));
+    if errors.is_empty() { Ok(desired) } else { Err(errors) }
 }
 
 /// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the stored
 /// StatefulSet has no record of the network.
-fn changed_network(observed: &Observed, wanted: &Wanted<'_>) -> Option<Vec<ValidationError>> {
+fn changed_network(observed: &Observed, desired: &Desired<'_>) -> Option<Vec<ValidationError>> {
     let network: Value = serde_json::from_str(observed.control_plane.as_ref()?.annotation(NETWORK)?).ok()?;
     let made_with = k0s::ClusterConfig::from_user(Some(&json!({"spec": {"network": network}}))).ok()?;
-    Some(k0s::changes_refused(&made_with, &wanted.config).into_iter().map(config_error).collect())
+    Some(k0s::changes_refused(&made_with, &desired.config).into_iter().map(config_error).collect())
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> Desired<'a> {
     /// Reads a valid spec, and applies its patches to the script that starts k0s.
     pub fn of(
         origin: Origin,
@@ -109,7 +111,7 @@ impl<'a> Wanted<'a> {
         running: &Running<'_>,
         operator: &Operator,
     ) -> Result<Self, Vec<ValidationError>> {
-        let wanted = Self::unpatched(origin, spec, running, operator)?;
-        Ok(Self { script: script::patched(&wanted).map_err(|error| vec![error])?, ..wanted })
+        let desired = Self::unpatched(origin, spec, running, operator)?;
+        Ok(Self { script: script::patched(&desired).map_err(|error| vec![error])?, ..desired })
     }
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use crate::cluster::model::desired::{Desired, data_name};
 use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Storage;
-use crate::cluster::model::wanted::{Wanted, data_name};
 use crate::cluster::objects::nats;
 use crate::cluster::rules::adoption::owners;
 use crate::cluster::rules::recovery::copies;
@@ -29,11 +29,11 @@ pub fn claims_of<'a>(
 
 fn of_control_plane<'a>(
     observed: &'a Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
 ) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
-    let set = wanted.names.control_plane();
-    let of_nats = wanted.runs_nats().then(|| claims_of(observed, nats::CLAIM, &set));
-    claims_of(observed, &wanted.data_name, &set).chain(of_nats.into_iter().flatten())
+    let set = desired.names.control_plane();
+    let of_nats = desired.runs_nats().then(|| claims_of(observed, nats::CLAIM, &set));
+    claims_of(observed, &desired.data_name, &set).chain(of_nats.into_iter().flatten())
 }
 
 /// Whether pods of this cluster have used any PVC, so that it must have had its CAs. PVCs of a former cluster that the
@@ -78,9 +78,9 @@ pub fn is_blank(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
 /// The PVCs that must go before a restore: the cluster's own, and any that a restored replica would mount.
 pub fn replaced_by_restore<'a>(
     observed: &'a Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
 ) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
-    let replicas = if wanted.runs_etcd() { wanted.spec.etcd_replicas() } else { 1 };
+    let replicas = if desired.runs_etcd() { desired.spec.etcd_replicas() } else { 1 };
     with_data(observed).filter(move |it| {
         ordinal(&it.name) < Some(replicas)
             || observed.origin.has_labelled(it)
@@ -113,38 +113,38 @@ pub fn stranger_in_the_way(observed: &Observed, pod: &str) -> Option<String> {
 
 /// PVCs that a deleted cluster of this name left behind (H-36). One that never had a volume has no data. It may belong
 /// to this cluster, if its StatefulSet was deleted before the PVC got its label.
-pub fn former_claims<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
+pub fn former_claims<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a str> {
     if are_reused(observed) || copies::are_in_bucket(observed) {
         return Vec::new();
     }
     let former = |claim: &&Object<ClaimFact>| {
         !observed.origin.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(observed, claim)
     };
-    let of_etcd = claims_of(observed, "etcd-data", &wanted.names.etcd()).filter(|_| observed.etcd.is_none());
+    let of_etcd = claims_of(observed, "etcd-data", &desired.names.etcd()).filter(|_| observed.etcd.is_none());
     let without_set =
-        of_control_plane(observed, wanted).filter(|_| observed.control_plane.is_none()).chain(of_etcd);
+        of_control_plane(observed, desired).filter(|_| observed.control_plane.is_none()).chain(of_etcd);
     without_set.filter(former).map(|claim| claim.name.as_str()).collect()
 }
 
 /// The number of PVCs that NATS has left, if a new cluster would use them with another number of replicas. NATS deletes
 /// streams that its cluster does not know.
-pub fn other_size_of_nats(observed: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
-    let claims = claims_of(observed, nats::CLAIM, &wanted.names.control_plane());
+pub fn other_size_of_nats(observed: &Observed, desired: &Desired<'_>) -> Option<i32> {
+    let claims = claims_of(observed, nats::CLAIM, &desired.names.control_plane());
     let former = count(claims.filter(|claim| !observed.origin.has_labelled(claim)).count());
-    (wanted.runs_nats() && !observed.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
+    (desired.runs_nats() && !observed.has_run() && ![0, desired.spec.effective_replicas()].contains(&former))
         .then_some(former)
 }
 
 /// PVCs that must get the label by which a later cluster of this name knows that they are not its own. They get it when
 /// they have a volume: until then the scheduler writes to them, and another write in between would delay their pod by
 /// seconds.
-pub fn unlabelled<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Object<ClaimFact>> {
+pub fn unlabelled<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a Object<ClaimFact>> {
     let mut claims: Vec<&Object<ClaimFact>> = Vec::new();
     if copies::are_in_bucket(observed) {
         return claims;
     }
     if let Some(set) = &observed.control_plane {
-        claims.extend(of_control_plane(observed, wanted).filter(|it| !is_stranger(observed, set, it)));
+        claims.extend(of_control_plane(observed, desired).filter(|it| !is_stranger(observed, set, it)));
     }
     if let Some(set) = &observed.etcd {
         claims
@@ -171,9 +171,9 @@ pub fn labels(observed: &Observed) -> BTreeMap<String, String> {
 
 /// The cluster's PVCs that lack one of those labels, or have another value.
 pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
-    let wanted = labels(observed);
+    let desired = labels(observed);
     let own = observed.claims.iter().filter(|claim| !claim.deleting && observed.origin.has_labelled(*claim));
-    own.filter(move |claim| wanted.iter().any(|(key, value)| claim.labels.get(key) != Some(value)))
+    own.filter(move |claim| desired.iter().any(|(key, value)| claim.labels.get(key) != Some(value)))
 }
 
 /// The PVCs that would look like strangers once etcd has only so many pods, such as the empty substitute of a lost one.
@@ -206,7 +206,7 @@ pub fn with_data(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>
 }
 
 /// The name of the first one.
-pub fn first_with_data(wanted: &Wanted<'_>) -> String {
-    let (template, set) = of_database(wanted.storage, &wanted.names, &wanted.data_name);
+pub fn first_with_data(desired: &Desired<'_>) -> String {
+    let (template, set) = of_database(desired.storage, &desired.names, &desired.data_name);
     format!("{template}-{set}-0")
 }

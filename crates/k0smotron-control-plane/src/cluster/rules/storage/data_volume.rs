@@ -76,7 +76,7 @@ fn gets_claim(observed: &Observed) -> bool {
 pub fn to_record(observed: &Observed) -> Option<serde_json::Value> {
     let volume = observed.origin.annotations.get(DATA_VOLUME).map(String::as_str);
     let keeps_pod = observed.origin.labels.get(KEEPS_POD).map(String::as_str);
-    let wanted = match observed.storage().location() {
+    let desired = match observed.storage().location() {
         Location::Claims if observed.choice.claim.is_some() || volume == Some(PVC) => (Some(PVC), None),
         Location::Pod if is_guarded(observed) && observed.has_served() => {
             (Some(EMPTY_DIR), observed.origin.served().map(|_| "true"))
@@ -85,8 +85,9 @@ pub fn to_record(observed: &Observed) -> Option<serde_json::Value> {
         Location::Unknown => (volume, keeps_pod),
         _ => (None, None),
     };
-    (wanted != (volume, keeps_pod))
-        .then(|| serde_json::json!({"annotations": {DATA_VOLUME: wanted.0}, "labels": {KEEPS_POD: wanted.1}}))
+    (desired != (volume, keeps_pod)).then(
+        || serde_json::json!({"annotations": {DATA_VOLUME: desired.0}, "labels": {KEEPS_POD: desired.1}}),
+    )
 }
 
 /// Whether a database that matters is on an emptyDir.

@@ -8,10 +8,10 @@ use k0s::ClusterConfig;
 use k0s::names::DATA_DIR;
 use serde_json::{Value, json};
 
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::names::SQLITE_DATA;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::nats;
 
 /// Whether the only replica must stay alone, because its data source is not known to name a server. The schema cannot
@@ -55,9 +55,9 @@ pub fn outside_the_volumes(observed: &Observed, source: &str) -> Option<Validati
 }
 
 /// An error if a new mount would cover the database, or if the one in which it was created would change.
-pub fn changed_mount(observed: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
+pub fn changed_mount(observed: &Observed, desired: &Desired<'_>) -> Option<ValidationError> {
     let database =
-        if wanted.runs_nats() { nats::DATA } else { wanted.storage.is_in_pod().then_some(SQLITE_DATA)? };
+        if desired.runs_nats() { nats::DATA } else { desired.storage.is_in_pod().then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
     if !observed.followed.is_current() || !observed.has_served() {
         return None;
@@ -67,7 +67,7 @@ pub fn changed_mount(observed: &Observed, wanted: &Wanted<'_>) -> Option<Validat
     let last_part = &database[database.rfind('/')?..];
     let template = if set.template.contains(last_part) { set.template() } else { Value::Null };
     let live = below(database, mounts(&template["spec"]));
-    let new = below(database, wanted.volumes.iter().map(|it| (&*it.path, &it.volume)));
+    let new = below(database, desired.volumes.iter().map(|it| (&*it.path, &it.volume)));
     let remedy =
         if let Some((path, volume)) = live.iter().find(|(path, volume)| new.get(*path) != Some(volume)) {
             format!("the database would stay behind; restore the mount of {volume} at {}", path.display())

@@ -15,10 +15,10 @@ use serde_json::{Value, json};
 use super::claims::claims_of;
 use super::self_growth;
 use super::volumes::{Size, sizes};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{differ, is_less};
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 
 /// How long the kubelet gets to grow a file system that is in use. Most storage drivers can, but the kubelet finds out
@@ -49,7 +49,7 @@ pub enum Stage {
 }
 
 /// The growths of a cluster, that of etcd first.
-pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
+pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Growth<'a>> {
     let growth = |size: Size<'a>| {
         // The size of a PVC cannot change before it is bound. If its volume is too small then, it grows too.
         let too_small = |claim: &&Object<ClaimFact>| {
@@ -60,19 +60,19 @@ pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
             } else {
                 &claim.fact.capacity
             };
-            claim.fact.phase == "Bound" && !claim.deleting && is_less(has, &size.wanted)
+            claim.fact.phase == "Bound" && !claim.deleting && is_less(has, &size.desired)
         };
         let small: Vec<_> = claims_of(observed, &size.template, &size.set.name).filter(too_small).collect();
         // Members restart for their quota anyway, and may be full before the kubelet has had its time.
         // One that is not Ready would restart without regard to the others.
-        let hurries = size.set.name == wanted.names.etcd()
+        let hurries = size.set.name == desired.names.etcd()
             && self_growth::is_pressing(observed)
             && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
         let patience = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
         let patience = (!self_growth::can_wait(observed, &size)).then_some(patience);
         (!small.is_empty() || size.differs()).then_some(Growth { size, small, patience })
     };
-    let mut all: Vec<_> = sizes(observed, wanted)
+    let mut all: Vec<_> = sizes(observed, desired)
         .into_iter()
         .filter(|size| !size.shrinks(observed) && !go_template::is_in(size.set))
         .filter_map(growth)
@@ -100,12 +100,12 @@ impl<'a> Growth<'a> {
     }
 
     fn is_requested(&self, claim: &Object<ClaimFact>) -> bool {
-        !differ(&claim.fact.requested, &self.size.wanted)
+        !differ(&claim.fact.requested, &self.size.desired)
     }
 
     /// The part of a PVC that asks for the size.
     pub fn request(&self) -> Value {
-        json!({"spec": {"resources": {"requests": {"storage": self.size.wanted}}}})
+        json!({"spec": {"resources": {"requests": {"storage": self.size.desired}}}})
     }
 
     /// What it waits for.
@@ -144,7 +144,7 @@ impl<'a> Growth<'a> {
 
     /// What it waits for, in words.
     pub fn message(&self) -> String {
-        let size = &self.size.wanted;
+        let size = &self.size.desired;
         let Some(claim) = self.slowest() else {
             return format!(
                 "StatefulSet {} is replaced once its other changes are complete, so that new PVCs have \

@@ -5,12 +5,12 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::{claims, data_volume};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::model::storage::Location;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::script;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::recovery::copies;
@@ -34,7 +34,7 @@ pub enum Loss {
 }
 
 /// The loss, if there is one.
-pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
+pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
     let origin = &observed.origin;
     let has_run = origin.served().is_some()
         || observed.status.version.is_some()
@@ -59,11 +59,11 @@ pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     // A pod keeps its PVC, so then that only lacks labels.
     let has_served = |pod: &Object<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
     let is_mounted = observed.ready() > 0
-        && !wanted.runs_etcd()
+        && !desired.runs_etcd()
         && (observed.pods.iter().any(has_served) || claims::with_data(observed).next().is_none());
     // An empty majority of NATS would delete the streams that it does not know.
-    let needed = if wanted.runs_nats() && observed.ready() == 0 {
-        wanted.spec.effective_replicas() / 2 + 1
+    let needed = if desired.runs_nats() && observed.ready() == 0 {
+        desired.spec.effective_replicas() / 2 + 1
     } else {
         1
     };
@@ -102,19 +102,19 @@ pub fn is_accepted(origin: &Origin) -> bool {
 
 impl Loss {
     /// What is missing, and the ways out.
-    pub fn message(self, observed: &Observed, wanted: &Wanted<'_>) -> String {
-        let Origin { name, uid, .. } = &wanted.origin;
-        let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
+    pub fn message(self, observed: &Observed, desired: &Desired<'_>) -> String {
+        let Origin { name, uid, .. } = &desired.origin;
+        let component = if desired.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
             Self::Claims => &format!(
                 "its PVCs, such as {}, no longer exist or were recreated; restore all of them (with the \
                  labels app=k0smotron cluster={name} component={component} {CLUSTER_UID}={uid})",
-                claims::first_with_data(wanted)
+                claims::first_with_data(desired)
             ),
             Self::Pod if claims::with_data(observed).any(|it| observed.origin.has_labelled(it)) => &format!(
                 "its database was on the emptyDir of a pod that no longer exists, but PVC {} has the copy of an unfinished \
                  move; start on that with: {}",
-                claims::first_with_data(wanted),
+                claims::first_with_data(desired),
                 data_volume::remedy(observed)
             ),
             Self::Pod => "its database was on the emptyDir of a pod that no longer exists",
@@ -127,7 +127,7 @@ impl Loss {
                  volumes are empty too, so restore the files"
             }
         };
-        format!("the cluster's data is missing: {cause}. {}", way_to_discard(&wanted.origin))
+        format!("the cluster's data is missing: {cause}. {}", way_to_discard(&desired.origin))
     }
 
     /// Whether the pods must be stopped, because they would serve an empty database.
@@ -147,7 +147,7 @@ pub fn way_to_discard(origin @ Origin { name, namespace, .. }: &Origin) -> Strin
 
 /// The uid of the pod for a new mark, if one is due. On an emptyDir each pod has other data, and on a PVC the pod
 /// vouches for a claim that has lost its labels.
-pub fn new_mark<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
+pub fn new_mark<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<&'a str> {
     let pod = observed
         .pods
         .iter()
@@ -156,7 +156,7 @@ pub fn new_mark<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a s
     let location = observed.storage().location();
     let is_labelled = location != Location::Claims
         || claims::with_data(observed).any(|it| observed.origin.has_labelled(it));
-    let follows_pod = location == Location::Pod || (location == Location::Claims && !wanted.runs_etcd());
+    let follows_pod = location == Location::Pod || (location == Location::Claims && !desired.runs_etcd());
     let is_marked = observed
         .origin
         .served()

@@ -8,9 +8,9 @@ use serde_json::json;
 
 use super::claims;
 use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{etcd, owner_check};
 use crate::cluster::rules::pods::upgrade;
 use crate::cluster::rules::recovery::copies;
@@ -35,16 +35,16 @@ fn version(mark: &DataMark) -> Option<Version> {
 }
 
 /// The writes that keep the marks current.
-pub fn updates<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
+pub fn updates<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect<Action>> {
     let members = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some());
     let (k0s, etcd) =
         (upgrade::ready_versions(observed).max(), members.map(|pod| etcd::minor(&pod.fact.image)).max());
-    if k0s.is_none() || (wanted.runs_etcd() && etcd.is_none()) || observed.data_phase() != DataPhase::Serving
+    if k0s.is_none() || (desired.runs_etcd() && etcd.is_none()) || observed.data_phase() != DataPhase::Serving
     {
         return Vec::new();
     }
     let mark =
-        DataMark { k0s: k0s.map(|it| it.to_string()), etcd: etcd.flatten(), ..owner_check::mark(wanted) };
+        DataMark { k0s: k0s.map(|it| it.to_string()), etcd: etcd.flatten(), ..owner_check::mark(desired) };
     let own =
         claims::with_data(observed).filter(|claim| !claim.deleting && observed.origin.has_labelled(claim));
     let outdated = own.filter(|claim| DataMark::of(&claim.annotations).as_ref() != Some(&mark));
@@ -58,7 +58,7 @@ pub fn updates<Action>(observed: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<A
 
 /// Why a cluster that has never served cannot start on the PVCs that it finds, and the remedy. Afterwards its status and
 /// its StatefulSets tell the same.
-pub fn misfit(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+pub fn misfit(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     if observed.status.version.is_some() || observed.ready() > 0 || copies::are_in_bucket(observed) {
         return None;
     }
@@ -67,7 +67,7 @@ pub fn misfit(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
         let allowed =
             observed.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|it| it.parse().ok());
         let ran = std::slice::from_ref(&last);
-        let (target, allow_downgrade) = (&wanted.version, allowed.as_ref());
+        let (target, allow_downgrade) = (&desired.version, allowed.as_ref());
         let facts = UpgradeFacts { running: ran, served: ran, target, allow_downgrade, kubelets: &[] };
         if k0s::judge_upgrade(&facts).is_err() {
             return Some(format!(
@@ -75,7 +75,7 @@ pub fn misfit(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
             ));
         }
     }
-    if let Some(((major, minor), to)) = mark.etcd.zip(etcd::minor(&wanted.etcd_image))
+    if let Some(((major, minor), to)) = mark.etcd.zip(etcd::minor(&desired.etcd_image))
         && ![(major, minor), (major, minor.saturating_add(1))].contains(&to)
     {
         return Some(format!(
@@ -84,6 +84,6 @@ pub fn misfit(observed: &Observed, wanted: &Wanted<'_>) -> Option<String> {
             to.0, to.1
         ));
     }
-    let settings = mark.network.missing_in(&wanted.config)?;
+    let settings = mark.network.missing_in(&desired.config)?;
     Some(format!("PVC {name} has data of another network; set {settings} in spec.k0sConfig.spec.network"))
 }

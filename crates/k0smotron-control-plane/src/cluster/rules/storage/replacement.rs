@@ -12,10 +12,10 @@ use reconcile::{Effect, ObjectId};
 use serde_json::json;
 
 use super::retention::{self, KEPT_SINCE, Keep};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, PodFact, SecretFact, SetFact, data_digest};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::secrets;
 
 const KEY: &str = "statefulset.json";
@@ -76,13 +76,13 @@ pub fn records(observed: &Observed) -> impl Iterator<Item = &Object<SecretFact>>
 /// The writes for such a step.
 pub fn effects<Action>(
     observed: &Observed,
-    wanted: &Wanted<'_>,
+    desired: &Desired<'_>,
     set: &Object<SetFact>,
     step: &Replace,
 ) -> Vec<Effect<Action>> {
     match step {
         Replace::Keep(keep) => retention::effects(observed, keep),
-        Replace::Record => vec![Effect::apply(record(observed, wanted, set))],
+        Replace::Record => vec![Effect::apply(record(observed, desired, set))],
         Replace::Confirm => Vec::new(),
         Replace::Delete => vec![Effect::Orphan {
             what: ObjectId::of::<StatefulSet>(&observed.origin.namespace, &set.name),
@@ -108,8 +108,8 @@ pub fn pods_without_set(observed: &Observed) -> impl Iterator<Item = &Object<Pod
     observed.pods.iter().chain(&observed.etcd_pods).filter(left)
 }
 
-fn record(observed: &Observed, wanted: &Wanted<'_>, set: &Object<SetFact>) -> DynamicObject {
-    let mut secret = secrets::record(wanted, &names::replaced(&set.name), KEY, text(set));
+fn record(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> DynamicObject {
+    let mut secret = secrets::record(desired, &names::replaced(&set.name), KEY, text(set));
     if record_of(observed, &set.name).is_none() {
         reconcile::if_absent(&mut secret);
     }

@@ -10,12 +10,12 @@ use jiff::Timestamp;
 
 use super::volumes::{SIZE, Size, sizes};
 use super::{claims, space};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{bytes, canonical};
 use crate::cluster::model::space::Usage;
 use crate::cluster::model::storage::ChosenClaim;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::permits::Set;
 
@@ -95,9 +95,9 @@ pub fn can_wait(observed: &Observed, size: &Size<'_>) -> bool {
 }
 
 /// The first refused expansion that is an error.
-pub fn refusal<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a RefusedExpansion> {
+pub fn refusal<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<&'a RefusedExpansion> {
     let waits = |field: &str| {
-        sizes(observed, wanted).iter().any(|size| size.field == field && can_wait(observed, size))
+        sizes(observed, desired).iter().any(|size| size.field == field && can_wait(observed, size))
     };
     observed.refused_expansions.iter().find(|refused| !waits(&refused.field))
 }

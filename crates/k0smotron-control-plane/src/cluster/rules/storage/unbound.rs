@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 
 use super::claims::{claims_of, is_unused};
 use super::{retention, volumes};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::permits::Set;
 
 /// What is deleted so that the next PVCs follow the spec.
@@ -20,23 +20,23 @@ pub struct Outdated<'a> {
 }
 
 /// That for the first StatefulSet which needs it.
-pub fn next<'a>(observed: &'a Observed, wanted: &Wanted<'_>) -> Option<Outdated<'a>> {
-    Set::BOTH.into_iter().find_map(|which| of(observed, wanted, which))
+pub fn next<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<Outdated<'a>> {
+    Set::BOTH.into_iter().find_map(|which| of(observed, desired, which))
 }
 
 /// That for this StatefulSet, if anything is outdated and all of it can go.
-pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option<Outdated<'a>> {
-    if observed.has_served() || observed.origin.go.is_some() || (which == Set::Etcd && !wanted.runs_etcd()) {
+pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>, which: Set) -> Option<Outdated<'a>> {
+    if observed.has_served() || observed.origin.go.is_some() || (which == Set::Etcd && !desired.runs_etcd()) {
         return None;
     }
-    let set_name = if which == Set::Etcd { wanted.names.etcd() } else { wanted.names.control_plane() };
+    let set_name = if which == Set::Etcd { desired.names.etcd() } else { desired.names.control_plane() };
     let claims = |templates: &[Value]| -> Vec<_> {
         let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
         names.flat_map(|name| claims_of(observed, name, &set_name)).collect()
     };
     // The label shows that a PVC has had a volume before, as one that Velero is restoring.
     let is_empty = |claim: &Object<ClaimFact>| is_unused(claim) && !claim.labels.contains_key(CLUSTER_UID);
-    let new = volumes::new_templates(observed, wanted, which);
+    let new = volumes::new_templates(observed, desired, which);
     let Some(set) = which.of(observed) else {
         // A deleted cluster of this name, or an interrupted correction, may have left some. A restore creates one itself.
         let mut left = claims(&new);
@@ -47,12 +47,13 @@ pub fn of<'a>(observed: &'a Observed, wanted: &Wanted<'_>, which: Set) -> Option
         return (!left.is_empty() && !observed.origin.reuses_volumes())
             .then_some(Outdated { set: None, claims: left });
     };
-    let is_as_wanted = |old: &Value| {
+    let is_as_desired = |old: &Value| {
         // Labels matter only to the admission of a PVC.
         let key = if claims(std::slice::from_ref(old)).is_empty() { "/metadata" } else { "/metadata/name" };
         new.iter().any(|it| it.pointer(key) == old.pointer(key) && it["spec"] == old["spec"])
     };
-    let (kept, changed): (Vec<_>, Vec<_>) = volumes::asked_templates(set).into_iter().partition(is_as_wanted);
+    let (kept, changed): (Vec<_>, Vec<_>) =
+        volumes::asked_templates(set).into_iter().partition(is_as_desired);
     let can_go =
         |it: &&Object<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);
     // Without its StatefulSet, a PVC that lacks our label would count as that of a former cluster.

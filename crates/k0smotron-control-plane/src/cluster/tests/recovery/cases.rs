@@ -42,7 +42,7 @@ impl World {
 fn h90_a_confirmation_restores_once_even_if_the_record_is_lost() {
     for spec in [ETCD, ON_CLAIM] {
         let mut world = World::new(spec);
-        let config = |world: &World| dynamic_part(&validation::wanted(&world.observed).unwrap()).1;
+        let config = |world: &World| dynamic_part(&validation::desired(&world.observed).unwrap()).1;
         let before = config(&world);
         world.restore("old");
         world.rounds(20);

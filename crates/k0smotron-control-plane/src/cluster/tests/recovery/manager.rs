@@ -150,9 +150,9 @@ impl World {
             Effect::Act(Action::MakeKeys { cas, .. }) => self.require(cas.is_empty(), "a CA is generated"),
             // It is killed after the first.
             Effect::Act(Action::ReplaceCas) => {
-                let wanted = validation::wanted(observed).unwrap();
+                let desired = validation::desired(observed).unwrap();
                 let (name, mark) = (
-                    wanted.certificate_secret(new_cas::outdated(observed, &wanted)[0]),
+                    desired.certificate_secret(new_cas::outdated(observed, &desired)[0]),
                     new_cas::confirmation(observed),
                 );
                 let secret = observed.secrets.iter_mut().find(|it| it.name == name).unwrap();

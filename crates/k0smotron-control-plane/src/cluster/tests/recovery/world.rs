@@ -13,7 +13,7 @@ use super::super::world::{exposed, named};
 use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
-use crate::cluster::rules::recovery::phases::WantedJob;
+use crate::cluster::rules::recovery::phases::DesiredJob;
 
 pub const ON_CLAIM: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, \
     persistentVolumeClaim: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}";
@@ -37,7 +37,7 @@ pub struct World {
     pub volumes: BTreeMap<String, Content>,
     pub is_bucket_full: bool,
     pub bucket: BTreeMap<String, Writes>,
-    pub jobs: BTreeMap<String, WantedJob>,
+    pub jobs: BTreeMap<String, DesiredJob>,
     /// The database that each pod has opened, by the uid of the pod.
     opened: BTreeMap<String, u32>,
     /// The pods on nodes that do not answer. They neither get Ready nor end.
@@ -207,7 +207,7 @@ impl World {
         for job in
             self.observed.recovery.jobs.iter_mut().filter(|it| matches!(it.outcome, Outcome::Running { .. }))
         {
-            let WantedJob { snapshot, fills, .. } = &self.jobs[&job.name];
+            let DesiredJob { snapshot, fills, .. } = &self.jobs[&job.name];
             let Some(writes) = self.bucket.get(snapshot).filter(|_| succeeds) else {
                 job.outcome = Outcome::Failed(Failure::new(Cause::Damaged, "the file is damaged"));
                 job.failed_since = Some(self.observed.now);

@@ -217,20 +217,20 @@ impl World {
             // One at a time, as if the manager were killed after each.
             Action::MakeKeys { cas, .. } if !cas.is_empty() => self.make_ca(cas[0], observed),
             Action::MakeKeys { certificates, .. } => {
-                let wanted = situation().wanted;
+                let desired = situation().desired;
                 for certificate in certificates {
                     self.issue(
-                        &certificate.secret(&wanted),
-                        &certificate.issued_for(&wanted, ca("one-etcd")),
+                        &certificate.secret(&desired),
+                        &certificate.issued_for(&desired, ca("one-etcd")),
                     );
                 }
             }
             Action::WriteKubeconfig => {
                 let situation = situation();
-                let server = kubeconfig_server(&situation.wanted, situation.published().unwrap());
+                let server = kubeconfig_server(&situation.desired, situation.published().unwrap());
                 self.issue(
                     "one-kubeconfig",
-                    &kubeconfig_issued_for(&situation.wanted, &server, ca("one-ca")),
+                    &kubeconfig_issued_for(&situation.desired, &server, ca("one-ca")),
                 );
             }
             Action::WriteConfig(name) => {
@@ -252,13 +252,13 @@ impl World {
             }
             Action::PushConfig(config) => {
                 self.settings =
-                    crate::cluster::rules::spec::dynamic_config::in_force(observed, &situation().wanted).0;
+                    crate::cluster::rules::spec::dynamic_config::in_force(observed, &situation().desired).0;
                 self.manager.pushed = Some(config.clone());
             }
             // One at a time, as if the manager were killed after each.
             Action::ReplaceCas => {
-                let (wanted, mark) = (situation().wanted, new_cas::confirmation(observed).unwrap());
-                let name = wanted.certificate_secret(new_cas::outdated(observed, &wanted)[0]);
+                let (desired, mark) = (situation().desired, new_cas::confirmation(observed).unwrap());
+                let name = desired.certificate_secret(new_cas::outdated(observed, &desired)[0]);
                 let fact = super::namesake::ca_with(&mark, &observed.secret("one-ca").unwrap().fact);
                 self.put_secret(&name, fact).annotations.insert(REPLACE_CAS.to_owned(), mark);
             }

@@ -214,11 +214,11 @@ impl World {
     fn try_spec(&self, observed: &Observed) -> Vec<ValidationError> {
         let mut errors = validation::errors(observed);
         if errors.is_empty() {
-            let wanted = validation::wanted(observed).unwrap();
-            let objects = preview::objects(observed, &wanted).unwrap().into_iter().map(|it| it.object);
-            for set in objects.filter(|it| preview::replaces_pods(observed, &wanted, it)) {
+            let desired = validation::desired(observed).unwrap();
+            let objects = preview::objects(observed, &desired).unwrap().into_iter().map(|it| it.object);
+            for set in objects.filter(|it| preview::replaces_pods(observed, &desired, it)) {
                 let refusal = self.refusal(memory(&set.data["spec"]["template"]["spec"]));
-                let lasting = refusal.filter(|why| preview::is_lasting(observed, &wanted, &set, why));
+                let lasting = refusal.filter(|why| preview::is_lasting(observed, &desired, &set, why));
                 errors.extend(lasting.map(|why| ValidationError::new("spec", "", why)));
             }
         }

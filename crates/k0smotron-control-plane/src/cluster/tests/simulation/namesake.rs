@@ -121,7 +121,7 @@ impl World {
         };
         if self.has_etcd() && ordinals.iter().all(has_data) && ordinals != ALL {
             self.api.claims.retain(|claim| ordinals.iter().any(|kept| claim.ordinal() == Some(*kept)));
-            self.survival.is_wanted = true;
+            self.survival.is_desired = true;
         }
     }
 

@@ -19,7 +19,7 @@ use super::world::World;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::members::Member;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::rules::recovery::phases::WantedJob;
+use crate::cluster::rules::recovery::phases::DesiredJob;
 
 #[derive(Clone)]
 pub struct File {
@@ -33,7 +33,7 @@ pub struct Bucket {
     pub files: BTreeMap<String, File>,
     pub outage_ends: Timestamp,
     /// The Jobs of restores, and when they end.
-    pub jobs: BTreeMap<String, (WantedJob, Timestamp)>,
+    pub jobs: BTreeMap<String, (DesiredJob, Timestamp)>,
     /// The data that is being uploaded, and when that ends.
     uploads: BTreeMap<String, (Data, Timestamp)>,
 }

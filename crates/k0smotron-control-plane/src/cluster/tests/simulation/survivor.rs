@@ -29,7 +29,7 @@ pub enum Fate {
 #[derive(Clone, Default)]
 pub struct Survival {
     /// The user confirms each offer.
-    pub is_wanted: bool,
+    pub is_desired: bool,
     /// The last confirmation, and when it was given.
     confirmed: Option<(String, Timestamp)>,
     /// The uids of the stalled pods, and when they work again.
@@ -44,7 +44,7 @@ pub struct Survival {
 
 impl World {
     pub fn lose_quorum(&mut self, survivor: i32, fate: Fate) {
-        self.survival.is_wanted = true;
+        self.survival.is_desired = true;
         for pod in self.api.etcd_pods.clone().iter().filter(|pod| pod.ordinal() != Some(survivor)) {
             if fate == Fate::Destroyed {
                 self.api.claims.retain(|claim| !claim.name.ends_with(&pod.name));
@@ -115,7 +115,7 @@ impl World {
         let is_fresh = |value: &String| {
             self.survival.confirmed.as_ref().is_none_or(|(last, at)| last != value || *at <= self.after(-60))
         };
-        if let Some(value) = offer.filter(|value| self.survival.is_wanted && is_fresh(value)) {
+        if let Some(value) = offer.filter(|value| self.survival.is_desired && is_fresh(value)) {
             self.survival.confirmed = Some((value.clone(), self.api.now));
             self.annotate(RECOVER_ETCD, &value);
         }

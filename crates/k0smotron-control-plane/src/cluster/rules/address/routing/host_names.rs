@@ -46,15 +46,15 @@ pub fn changed_hosts<'a>(
 
 /// Whether the spec has one of these host names.
 pub fn wants_any(cluster: &HostedCluster, hosts: &[&str]) -> bool {
-    wanted(cluster).any(|host| hosts.contains(&host))
+    desired(cluster).any(|host| hosts.contains(&host))
 }
 
 /// The host names in spec and status. For any other name, only a route makes a cluster matter to [`other_owner`].
 pub fn claimed(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
-    wanted(cluster).chain(held(cluster))
+    desired(cluster).chain(held(cluster))
 }
 
-fn wanted(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
+fn desired(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
     cluster.spec.routing().into_iter().flat_map(|routing| [routing.api_host, routing.konnectivity_host])
 }
 

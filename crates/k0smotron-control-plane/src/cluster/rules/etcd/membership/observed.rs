@@ -5,10 +5,10 @@ use cluster_api::conditions::find;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Claim, Membership, Pod};
+use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::nodes::only_copy;
 use crate::cluster::rules::pods::window;
@@ -16,11 +16,11 @@ use crate::cluster::rules::storage::claims::{claims_of, is_blank, is_stranger, i
 
 impl Membership {
     /// Derives it from an observation.
-    pub fn of(observed: &Observed, wanted: &Wanted<'_>) -> Self {
-        let set = wanted.names.etcd();
+    pub fn of(observed: &Observed, desired: &Desired<'_>) -> Self {
+        let set = desired.names.etcd();
         let revision = observed.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
         let is_draining = only_copy::draining(observed).is_some();
-        let restarts_wait = is_draining || window::closed_until(wanted.spec, observed.now).is_some();
+        let restarts_wait = is_draining || window::closed_until(desired.spec, observed.now).is_some();
         let pods = observed.etcd_pods.iter().map(|pod| Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
@@ -49,7 +49,7 @@ impl Membership {
                 is_unbound: is_unused(claim),
                 deleting: claim.deleting,
             });
-        let delay = scale_down_delay(wanted);
+        let delay = scale_down_delay(desired);
         let since = shrinking_since(observed).and_then(|since| since.checked_add(delay).ok());
         Self {
             replicas: observed.etcd.as_ref().map(|etcd| etcd.fact.replicas),
@@ -66,7 +66,7 @@ impl Membership {
                 .filter(|name| !name.is_empty())
                 .cloned(),
             leaving: only_copy::leaving(observed).cloned(),
-            wanted: only_copy::members(observed).unwrap_or_else(|| wanted.spec.etcd_replicas()),
+            desired: only_copy::members(observed).unwrap_or_else(|| desired.spec.etcd_replicas()),
             may_shrink: is_draining || delay.is_zero() || since.is_some_and(|at| at <= observed.now),
             is_kept: go_template::is_in_etcd(observed),
             now: observed.now,
@@ -79,12 +79,12 @@ impl Membership {
     pub fn shrinking_since(&self, observed: &Observed) -> Option<Timestamp> {
         let size =
             self.record.as_ref().map(|record| count(record.members.len() + record.joining.iter().count()))?;
-        (size > self.wanted).then(|| shrinking_since(observed).unwrap_or(observed.now))
+        (size > self.desired).then(|| shrinking_since(observed).unwrap_or(observed.now))
     }
 
     /// When members may be removed because fewer are desired, if that is later.
-    pub fn shrinks_at(&self, observed: &Observed, wanted: &Wanted<'_>) -> Option<Timestamp> {
-        let at = self.shrinking_since(observed)?.checked_add(scale_down_delay(wanted)).ok()?;
+    pub fn shrinks_at(&self, observed: &Observed, desired: &Desired<'_>) -> Option<Timestamp> {
+        let at = self.shrinking_since(observed)?.checked_add(scale_down_delay(desired)).ok()?;
         (at > observed.now).then_some(at)
     }
 }
@@ -94,6 +94,6 @@ fn shrinking_since(observed: &Observed) -> Option<Timestamp> {
     Some(observed.status.etcd.as_ref()?.shrinking_since.as_ref()?.0)
 }
 
-fn scale_down_delay(wanted: &Wanted<'_>) -> SignedDuration {
-    SignedDuration::from_secs(i64::from(wanted.spec.etcd_scale_down_delay_seconds()))
+fn scale_down_delay(desired: &Desired<'_>) -> SignedDuration {
+    SignedDuration::from_secs(i64::from(desired.spec.etcd_scale_down_delay_seconds()))
 }

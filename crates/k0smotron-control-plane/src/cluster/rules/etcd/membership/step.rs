@@ -13,7 +13,7 @@ use crate::cluster::rules::permits::Disruption;
 /// Why a member is removed whose volume is lost.
 pub const DATA_LOST: &str = "its data is lost";
 /// Why a member is removed that works.
-const FEWER_WANTED: &str = "fewer members are needed";
+const FEWER_DESIRED: &str = "fewer members are needed";
 
 /// What is done next about the members of etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -135,7 +135,7 @@ impl Membership {
 
     fn without_record(&self) -> MemberStep {
         if self.claims.is_empty() && !self.is_kept {
-            return MemberStep::Record(Record::of_new_cluster(&self.set, self.wanted));
+            return MemberStep::Record(Record::of_new_cluster(&self.set, self.desired));
         }
         match &self.live {
             Some(live) if !live.members.is_empty() => MemberStep::Record(self.new_record(live, None, None)),
@@ -226,8 +226,8 @@ impl Membership {
         if joining.since.checked_add(CATCH_UP).is_ok_and(|until| until <= self.now) {
             return MemberStep::Remove(learner.clone(), "it did not catch up within ten minutes");
         }
-        if self.may_shrink && ordinal(name).is_some_and(|ordinal| ordinal >= self.wanted) {
-            return MemberStep::Remove(learner.clone(), FEWER_WANTED);
+        if self.may_shrink && ordinal(name).is_some_and(|ordinal| ordinal >= self.desired) {
+            return MemberStep::Remove(learner.clone(), FEWER_DESIRED);
         }
         if !joining.claim.is_empty() && present.as_ref() != Some(&joining.claim) {
             return MemberStep::Remove(learner.clone(), DATA_LOST);
@@ -289,7 +289,7 @@ impl Membership {
         let without_member = (0..self.replicas.unwrap_or_default())
             .map(|ordinal| format!("{}-{ordinal}", self.set))
             .find(|name| voters.iter().all(|member| member.name != *name))
-            .filter(|_| i32::try_from(voters.len()).is_ok_and(|size| size <= self.wanted));
+            .filter(|_| i32::try_from(voters.len()).is_ok_and(|size| size <= self.desired));
         if let Some(name) = without_member {
             return Some(if healthy < voters.len() {
                 MemberStep::Wait(format!("all members must be healthy before {name} joins again"))
@@ -319,7 +319,7 @@ impl Membership {
     /// Rules 8 and 9.
     fn resize(&self, record: &Record, voters: &[&Member], healthy: usize) -> MemberStep {
         let size = i32::try_from(voters.len()).unwrap_or(i32::MAX);
-        if size < self.wanted {
+        if size < self.desired {
             if healthy < voters.len() {
                 return MemberStep::Wait(format!(
                     "{healthy} of {} members are healthy; all must be before one is added",
@@ -335,7 +335,7 @@ impl Membership {
             }
             return MemberStep::AddLearner(format!("{}-{size}", self.set));
         }
-        if size > self.wanted && self.may_shrink {
+        if size > self.desired && self.may_shrink {
             // A StatefulSet removes the highest ordinal first. But a member that has never started goes before the
             // others, because nothing depends on it.
             let never_started = |name: &str| {
@@ -356,7 +356,7 @@ impl Membership {
             return if last.leader {
                 MemberStep::MoveLeader((*last).clone())
             } else {
-                MemberStep::Remove((*last).clone(), FEWER_WANTED)
+                MemberStep::Remove((*last).clone(), FEWER_DESIRED)
             };
         }
         if healthy < quorum(voters.len()) {

@@ -87,7 +87,7 @@ pub struct UserVolume {
 
 /// The desired state of one cluster.
 #[derive(Clone, Debug)]
-pub struct Wanted<'a> {
+pub struct Desired<'a> {
     /// The metadata of the cluster.
     pub origin: Origin,
     /// The names of its objects.
@@ -150,7 +150,7 @@ pub struct Running<'a> {
     pub is_new: bool,
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> Desired<'a> {
     /// Reads a valid spec. The errors are those of texts that cannot be read, and of settings that this version of k0s
     /// does not know.
     pub(crate) fn unpatched(
@@ -292,7 +292,7 @@ fn tag<'a>(
 ) -> (String, Version) {
     let (own, runs) = (spec.own_image().map(Image::of), running.image.map(Image::of));
     let tag_of = |image: Option<Image<'a>>| image?.tag;
-    let known = spec.wanted_version().or(tag_of(own)).or(tag_of(runs)).or(running.version);
+    let known = spec.desired_version().or(tag_of(own)).or(tag_of(runs)).or(running.version);
     let text = known.unwrap_or(&operator.default_version);
     let version = text.parse().unwrap_or_else(|error: k0s::VersionError| {
         errors.push(ValidationError::new("spec.version", "", error.to_string()));

@@ -17,7 +17,7 @@ use super::owners::GENERATED_FOR;
 /// Everything that the Secrets of a cluster depend on.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Wanted {
+pub struct DesiredKeys {
     /// The name of the Cluster.
     pub cluster: String,
     /// Its uid. It owns the kubeconfig.
@@ -52,7 +52,7 @@ pub struct Route {
 /// A name in the certificate of every API server. With it, a route can move without a new certificate.
 const SERVER_NAME: &str = "kubernetes";
 
-impl Wanted {
+impl DesiredKeys {
     pub(super) fn server(&self) -> Option<String> {
         let of_endpoint = || self.endpoint.as_ref().map(|endpoint| format!("https://{endpoint}"));
         self.route.as_ref().map(|route| route.server.clone()).or_else(of_endpoint)
