@@ -91,7 +91,7 @@ pub(super) async fn act(
             dropped
         }
         Action::ForcePod(name, uid) => {
-            reconcile.force_delete(&ObjectId::of::<Pod>(&observed.origin.namespace, name), uid).await
+            reconcile.force_delete(&ObjectId::of::<Pod>(&observed.metadata.namespace, name), uid).await
         }
         Action::Disarm(pod) => actor.connect(pod).await?.disarm().await,
         Action::RecordSpec => {
@@ -149,7 +149,7 @@ impl Actor<'_> {
         let name = desired.certificate_secret(CertificateType::Etcd);
         let (ca, key) = match etcd_ca {
             Some(generated) => generated,
-            None => keys::read_ca(hosted.context.client(), &desired.origin.namespace, &name).await?,
+            None => keys::read_ca(hosted.context.client(), &desired.metadata.namespace, &name).await?,
         };
         let ca_digest = pki::certificates_digest(&ca)?;
         let mut issuing = Vec::new();
@@ -177,7 +177,7 @@ impl Actor<'_> {
     async fn issue(&self, template: CertificateTemplate) -> anyhow::Result<(PemPair, Vec<u8>)> {
         let (name, now) = (self.desired.certificate_secret(CertificateType::Ca), self.reconcile.now);
         let (ca, key) =
-            keys::read_ca(self.hosted.context.client(), &self.desired.origin.namespace, &name).await?;
+            keys::read_ca(self.hosted.context.client(), &self.desired.metadata.namespace, &name).await?;
         let signer = Ca::parse(&ca, key.as_deref())?;
         Ok((keys::in_background(move || signer.issue(&template, now)).await??, ca))
     }
@@ -202,7 +202,7 @@ impl Actor<'_> {
             );
         }
         let credentials =
-            read_credentials(hosted.management.context.client(), &desired.origin.namespace, desired.spec)
+            read_credentials(hosted.management.context.client(), &desired.metadata.namespace, desired.spec)
                 .await?
                 .map_err(|why| anyhow!(why))?;
         if Source::of(credentials.as_ref()) != self.observed.source {
@@ -219,7 +219,7 @@ impl Actor<'_> {
         let endpoint = self.situation.published().context("the address of the API is not known")?;
         let server = kubeconfig_server(desired, endpoint);
         let days = u32::try_from(desired.spec.kubeconfig_validity_days()).unwrap_or(365);
-        let cluster = &desired.origin.name;
+        let cluster = &desired.metadata.name;
         let kubeconfig = pki::ClientKubeconfig {
             cluster: format!("{cluster}-k0s"),
             user: format!("{cluster}-admin"),

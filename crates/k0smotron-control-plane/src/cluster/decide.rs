@@ -303,7 +303,7 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
     if let Some(step) = &situation.recovery.step {
         return Some(Step::Recover(step.clone()));
     }
-    if (situation.loss.is_some() || situation.keeps_pod) && loss::is_accepted(&observed.origin) {
+    if (situation.loss.is_some() || situation.keeps_pod) && loss::is_accepted(&observed.metadata) {
         return Some(Step::StartEmpty);
     }
     if situation.loss.is_some_and(Loss::stops_pods) {
@@ -319,7 +319,7 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
              this cluster another name, or delete the PVCs if nobody needs that data. To reuse them \
              instead, set the annotation k0smotron.io/reuse-volumes: \"true\" on k0smotron.io Cluster {}",
             former.join(", "),
-            observed.origin.name
+            observed.metadata.name
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }

@@ -38,7 +38,7 @@ use super::clients::Memory;
 use super::clients::hosted::Hosted;
 use super::model::facts::{self, BudgetFact, Object};
 use super::model::hosting::{Hosting, Problem};
-use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
+use super::model::labels::{CLUSTER_UID, ClusterMetadata, FINALIZER};
 use super::model::names::Names;
 use super::model::placement::Placement;
 use super::model::quorum::pod_stem;
@@ -91,8 +91,8 @@ pub(super) async fn observe(
             hosted.management.monitors.forget(&reconcile.key);
             reader.read_before(&mut observed).await;
             // A StatefulSet of somebody else must not be deleted.
-            observed.control_plane.take_if(|set| !observed.origin.ownership(set).is_own());
-            observed.etcd.take_if(|set| !observed.origin.ownership(set).is_own());
+            observed.control_plane.take_if(|set| !observed.metadata.ownership(set).is_own());
+            observed.etcd.take_if(|set| !observed.metadata.ownership(set).is_own());
         }
         Extent::WithoutRootOwner | Extent::FormerCluster => {
             reader.read_recovery(&mut observed).await?;
@@ -227,7 +227,7 @@ impl Reader<'_> {
             loss::of(observed, &desired) == Some(Loss::Claims) || request::target(observed).is_some();
         if matters && observed.claims.iter().all(|claim| claim.name != name) {
             // Our roles allow no get of PVCs.
-            let api = self.hosted.api(&observed.origin.namespace, self.hosted.claims.resource());
+            let api = self.hosted.api(&observed.metadata.namespace, self.hosted.claims.resource());
             for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
                 observed.claims.push(Object::uncached(&found, facts::claim(found.clone())?));
             }
@@ -243,7 +243,7 @@ impl Reader<'_> {
 /// What is known of a cluster without a look at its generated objects.
 pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> Observed {
     let object = &reconcile.object;
-    let origin = Origin {
+    let metadata = ClusterMetadata {
         name: object.name_any(),
         namespace: object.namespace().unwrap_or_default(),
         uid: object.uid().unwrap_or_default(),
@@ -257,7 +257,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
     let deleted = object.meta().deletion_timestamp.as_ref().map(|time| time.0);
     let mut spec = object.spec.clone();
     // Its errors are among those of the reconcile.
-    spec.add_former_service(&origin.annotations);
+    spec.add_former_service(&metadata.annotations);
     let (pushed, push_failed) =
         hosted.remember(&reconcile.key, |memory| (memory.pushed.clone(), memory.push_failed.clone()));
     Observed {
@@ -274,11 +274,11 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         errors: reconcile.errors.clone(),
         take_over_obstacle: hosted.management.context.take_over_obstacle(),
         status: object.status.clone().unwrap_or_default(),
-        requests: deleted.map_or_default(|_| requests_for(hosted, &origin.uid)),
+        requests: deleted.map_or_default(|_| requests_for(hosted, &metadata.uid)),
         pushed,
         push_failed,
         rewrite: hosted.management.rewrites.observe(&reconcile.key),
-        origin,
+        metadata,
         ..Observed::default()
     }
 }
@@ -303,7 +303,7 @@ fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Object<F>> {
 
 /// The budgets that matter to a cluster.
 fn read_budgets(cache: &Cache<BudgetFact>, observed: &Observed) -> Vec<Object<BudgetFact>> {
-    let (namespace, names) = (&observed.origin.namespace, observed.names());
+    let (namespace, names) = (&observed.metadata.namespace, observed.names());
     let own = [names.control_plane(), names.etcd()];
     let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
     if observed.spec.effective_replicas() > 1

@@ -434,7 +434,7 @@ fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
             plan.events.push(Event::normal(event::VOLUMES_KEPT, message));
         }
         if let Some(external) = observed.storage().external_etcd() {
-            let prefix = external.prefix_of(&observed.origin.namespace, &observed.origin.name);
+            let prefix = external.prefix_of(&observed.metadata.namespace, &observed.metadata.name);
             let message = format!("the keys below /{}/ stay in the external etcd", prefix.trim_matches('/'));
             plan.events.push(Event::normal(event::DATA_KEPT, message));
         }
@@ -449,7 +449,7 @@ impl Harmless for Secret {}
 impl Harmless for Service {}
 
 fn remove<K: Harmless>(observed: &Observed, name: &str, uid: &str) -> Effect<Action> {
-    Effect::Delete { what: ObjectId::of::<K>(&observed.origin.namespace, name), uid: uid.to_owned() }
+    Effect::Delete { what: ObjectId::of::<K>(&observed.metadata.namespace, name), uid: uid.to_owned() }
 }
 
 fn annotate(what: ObjectId, uid: &str, annotations: &Value) -> Effect<Action> {
@@ -457,8 +457,8 @@ fn annotate(what: ObjectId, uid: &str, annotations: &Value) -> Effect<Action> {
     Effect::Patch { what, guard: Guard::Uid(uid.to_owned()), patch }
 }
 
-fn annotate_cluster(Observed { origin, .. }: &Observed, annotations: &Value) -> Effect<Action> {
-    annotate(ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name), &origin.uid, annotations)
+fn annotate_cluster(Observed { metadata, .. }: &Observed, annotations: &Value) -> Effect<Action> {
+    annotate(ObjectId::of::<HostedCluster>(&metadata.namespace, &metadata.name), &metadata.uid, annotations)
 }
 
 fn remove_request(request: &Request) -> Effect<Action> {

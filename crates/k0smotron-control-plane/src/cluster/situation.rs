@@ -126,7 +126,7 @@ impl<'a> Situation<'a> {
         let trusted = observed.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
         let secret = |name: &str| observed.secret(name).cloned();
         let needs_former_cas =
-            observed.has_run() && (!observed.origin.starts_empty() || observed.sets().next().is_some());
+            observed.has_run() && (!observed.metadata.starts_empty() || observed.sets().next().is_some());
         let mut certificates =
             certificates::check(&desired, &secret, needs_former_cas, trusted, observed.now);
         certificates.check_nats(observed);

@@ -109,7 +109,7 @@ pub fn of_unobserved(observed: &Observed, mut conditions: Vec<Condition>) -> Sta
 
 /// The last status with the current number of replicas. The driver adds the conditions.
 fn with_counts(observed: &Observed) -> HostedClusterStatus {
-    let selector = observed.origin.control_plane_selector();
+    let selector = observed.metadata.control_plane_selector();
     let selector: Vec<_> = selector.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let mut status = observed.status.clone();
     status.conditions = Vec::new();

@@ -45,15 +45,16 @@ impl Actor<'_> {
         else {
             return Ok(false);
         };
-        let origin = &observed.origin;
-        let what = ObjectId::of::<CronJob>(&origin.namespace, &hosted::cron_job(&origin.name));
+        let metadata = &observed.metadata;
+        let what = ObjectId::of::<CronJob>(&metadata.namespace, &hosted::cron_job(&metadata.name));
         let found = hosted.read(&what).await?;
-        if let Some(job) = found.filter(|it| it.owner_references().iter().any(|owner| origin.is(&owner.uid)))
+        if let Some(job) =
+            found.filter(|it| it.owner_references().iter().any(|owner| metadata.is(&owner.uid)))
         {
             reconcile.delete(&what, &job.uid().unwrap_or_default()).await?;
         }
         let patch =
             json!({"metadata": {"annotations": {TAKEN_OVER: Record { cron_job: None, ..record }.text()}}});
-        reconcile.patch(&ObjectId::of::<StatefulSet>(&origin.namespace, &set.name), &set.uid, &patch).await
+        reconcile.patch(&ObjectId::of::<StatefulSet>(&metadata.namespace, &set.name), &set.uid, &patch).await
     }
 }

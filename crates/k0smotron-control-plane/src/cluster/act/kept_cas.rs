@@ -24,8 +24,8 @@ pub(super) async fn keep(
     observed: &Observed,
 ) -> anyhow::Result<bool> {
     let cas = kept_cas::due(observed).context("the copy of the CAs is up to date")?;
-    let (origin, name) = (&observed.origin, kept_cas::name(observed).context("the PVCs are gone")?);
-    let found = hosted.read_secret(&origin.namespace, &name).await?;
+    let (metadata, name) = (&observed.metadata, kept_cas::name(observed).context("the PVCs are gone")?);
+    let found = hosted.read_secret(&metadata.namespace, &name).await?;
     if found.as_ref().is_some_and(|it| !it.labels().contains_key(CLUSTER_UID)) {
         ensure!(
             observed.deleting,
@@ -36,12 +36,12 @@ pub(super) async fn keep(
     }
     let mut data = Vec::new();
     for ca in cas {
-        let secret = observed.spec.certificate_secret(&origin.name, ca);
-        let (certificate, key) = keys::read_ca(hosted.context.client(), &origin.namespace, &secret).await?;
+        let secret = observed.spec.certificate_secret(&metadata.name, ca);
+        let (certificate, key) = keys::read_ca(hosted.context.client(), &metadata.namespace, &secret).await?;
         let key = key.with_context(|| format!("Secret {secret} has no tls.key"))?;
         data.extend(secrets::kept_entries(ca).into_iter().zip([certificate, key]));
     }
-    let mut copy = secrets::kept(origin, &name, data, kept_cas::owners(observed));
+    let mut copy = secrets::kept(metadata, &name, data, kept_cas::owners(observed));
     if found.is_none() {
         reconcile::if_absent(&mut copy);
     }
@@ -60,7 +60,7 @@ impl Actor<'_> {
             return Ok(others);
         }
         let copy = kept_cas::copy(self.observed).context("no CAs are kept")?;
-        let found = self.hosted.read_secret(&self.observed.origin.namespace, &copy.name).await?;
+        let found = self.hosted.read_secret(&self.observed.metadata.namespace, &copy.name).await?;
         let mut data = found.and_then(|it| it.data).unwrap_or_default();
         for ca in &reused {
             let [certificate, key] = secrets::kept_entries(*ca).map(|entry| data.remove(&entry));

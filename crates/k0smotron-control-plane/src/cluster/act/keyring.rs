@@ -17,8 +17,9 @@ impl Actor<'_> {
     /// Adds exactly the keys that the name of this config Secret stands for.
     pub(super) async fn add_keyring(&self, config: &mut DynamicObject) -> anyhow::Result<()> {
         let Some(stamp) = &self.desired.keys else { return Ok(()) };
-        let origin = &self.desired.origin;
-        let ring = encryption::read(self.hosted.context.client(), &origin.namespace, &origin.name).await?;
+        let metadata = &self.desired.metadata;
+        let ring =
+            encryption::read(self.hosted.context.client(), &metadata.namespace, &metadata.name).await?;
         let ring = ring
             .filter(|it| it.fact().stamp() == *stamp)
             .context("the encryption keys have changed meanwhile")?;

@@ -25,7 +25,8 @@ const FRESH: SignedDuration = SignedDuration::from_mins(1);
 
 impl Actor<'_> {
     async fn open(&self, snapshot: &str) -> anyhow::Result<Opened> {
-        let opened = self.hosted.management.snapshots.open(&self.observed.origin.namespace, snapshot).await?;
+        let opened =
+            self.hosted.management.snapshots.open(&self.observed.metadata.namespace, snapshot).await?;
         opened.map_err(anyhow::Error::msg)
     }
 
@@ -35,10 +36,10 @@ impl Actor<'_> {
         if hosted.snapshots().job(reconcile, &job.name).await?.is_some() {
             return Ok(false);
         }
-        let (origin, opened) = (&observed.origin, self.open(&job.snapshot).await?);
+        let (metadata, opened) = (&observed.metadata, self.open(&job.snapshot).await?);
         let image = hosted.management.snapshots.image().await?.map_err(anyhow::Error::msg)?;
         let model =
-            json!({"metadata": {"labels": origin.labels}, "spec": new_volume::set_spec(observed, desired)});
+            json!({"metadata": {"labels": metadata.labels}, "spec": new_volume::set_spec(observed, desired)});
         let (file, claim, member) =
             (opened.file(), &claims::first_with_data(desired), &format!("{}-0", desired.names.etcd()));
         let peer_url = &format!("https://{member}.{}:2380", etcd::peers(desired));
@@ -52,8 +53,8 @@ impl Actor<'_> {
         };
         let objects = Request {
             name: &job.name,
-            namespace: &origin.namespace,
-            owner: Some(origin.owner(&job.name)),
+            namespace: &metadata.namespace,
+            owner: Some(metadata.owner(&job.name)),
             image: &image,
             etcd_image: &request::versions(observed, desired).1,
             placement: &hosted.management.snapshots.placement(model),
@@ -62,7 +63,7 @@ impl Actor<'_> {
         }
         .build(&work);
         let left =
-            hosted.read_secret(&origin.namespace, &job.name).await?.and_then(|it| it.creation_timestamp());
+            hosted.read_secret(&metadata.namespace, &job.name).await?.and_then(|it| it.creation_timestamp());
         if left.is_some_and(|created| observed.now.duration_since(created.0) < FRESH) {
             return snapshot_access::create_job(reconcile, objects).await;
         }
@@ -103,7 +104,7 @@ impl Actor<'_> {
             }
         }
         let map = observed.data_map().context("the record is gone")?;
-        let what = Kind::ConfigMap.id(&observed.origin.namespace, &map.name);
+        let what = Kind::ConfigMap.id(&observed.metadata.namespace, &map.name);
         reconcile.patch(&what, &map.uid, &json!({"data": {"oldTokens": null}})).await
     }
 
@@ -117,13 +118,13 @@ impl Actor<'_> {
         let copied_at =
             observed.data_record().and_then(|it| it.copied_at).context("the record has changed")?;
         let name = desired.certificate_secret(CertificateType::Ca);
-        let (ca, _) = keys::read_ca(hosted.context.client(), &observed.origin.namespace, &name).await?;
+        let (ca, _) = keys::read_ca(hosted.context.client(), &observed.metadata.namespace, &name).await?;
         if workload.uid().await.yes().is_none()
             || !workload.separate_from_original((copied_at, observed.now), &ca).await?
         {
             return Ok(false);
         }
-        let what = Kind::ConfigMap.id(&observed.origin.namespace, &map.name);
+        let what = Kind::ConfigMap.id(&observed.metadata.namespace, &map.name);
         reconcile.patch(&what, &map.uid, &json!({"data": {"copiedAt": null}})).await
     }
 

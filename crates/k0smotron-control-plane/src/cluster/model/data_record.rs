@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::labels::Origin;
+use super::labels::ClusterMetadata;
 
 /// Annotation of a Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the record, because
 /// without it the data would look empty.
@@ -68,12 +68,12 @@ pub struct DataRecord {
 
 impl DataRecord {
     /// The record of a cluster that has none.
-    pub fn first(origin: &Origin) -> Self {
+    pub fn first(metadata: &ClusterMetadata) -> Self {
         Self {
-            id: origin.uid.clone(),
-            prefix: origin.etcd_prefix().to_owned(),
-            restores: origin.annotations.get(RESTORES).and_then(|it| it.parse().ok()).unwrap_or_default(),
-            copy_of: origin.annotations.get(COPY_OF).cloned(),
+            id: metadata.uid.clone(),
+            prefix: metadata.etcd_prefix().to_owned(),
+            restores: metadata.annotations.get(RESTORES).and_then(|it| it.parse().ok()).unwrap_or_default(),
+            copy_of: metadata.annotations.get(COPY_OF).cloned(),
             ..Self::default()
         }
     }
@@ -97,8 +97,8 @@ impl DataRecord {
     }
 
     /// The final Snapshot of a move since the last restore, even if the cluster has not woken up yet.
-    pub(in crate::cluster) fn last_move(&self, origin: &Origin) -> Option<&str> {
-        let has_arrived = self.stopped_by.as_ref().is_some_and(|uid| *uid != origin.uid);
+    pub(in crate::cluster) fn last_move(&self, metadata: &ClusterMetadata) -> Option<&str> {
+        let has_arrived = self.stopped_by.as_ref().is_some_and(|uid| *uid != metadata.uid);
         self.final_snapshot.as_deref().filter(|_| has_arrived).or(self.moved_with.as_deref())
     }
 
@@ -151,16 +151,16 @@ impl DataRecord {
     }
 
     /// The annotations of the Cluster that repeat it.
-    pub fn annotations(&self, origin: &Origin) -> [(&'static str, Option<String>); 3] {
+    pub fn annotations(&self, metadata: &ClusterMetadata) -> [(&'static str, Option<String>); 3] {
         [
-            (ETCD_PREFIX, (self.prefix != origin.name).then(|| self.prefix.clone())),
+            (ETCD_PREFIX, (self.prefix != metadata.name).then(|| self.prefix.clone())),
             (RESTORES, (self.restores > 0).then(|| self.restores.to_string())),
             (COPY_OF, self.copy_of.clone()),
         ]
     }
 }
 
-impl Origin {
+impl ClusterMetadata {
     /// The prefix of its keys in an etcd of its own.
     pub(crate) fn etcd_prefix(&self) -> &str {
         self.annotations.get(ETCD_PREFIX).filter(|it| !it.is_empty()).unwrap_or(&self.name)

@@ -9,7 +9,7 @@ use cluster_api::ValidationError;
 use k0s::{Feature, Version};
 use serde_json::{Map, Value, json};
 
-use super::labels::{Origin, clean};
+use super::labels::{ClusterMetadata, clean};
 use super::names::{Names, mount_volume};
 use super::storage::{Location, Source, Storage};
 use super::{quantity, unpacked};
@@ -89,7 +89,7 @@ pub struct UserVolume {
 #[derive(Clone, Debug)]
 pub struct Desired<'a> {
     /// The metadata of the cluster.
-    pub origin: Origin,
+    pub metadata: ClusterMetadata,
     /// The names of its objects.
     pub names: Names,
     /// The spec, for fields that are used as they are.
@@ -154,23 +154,23 @@ impl<'a> Desired<'a> {
     /// Reads a valid spec. The errors are those of texts that cannot be read, and of settings that this version of k0s
     /// does not know.
     pub(crate) fn unpatched(
-        mut origin: Origin,
+        mut metadata: ClusterMetadata,
         spec: &'a HostedControlPlaneSpec,
         running: &Running<'_>,
         operator: &Operator,
     ) -> Result<Self, Vec<ValidationError>> {
         let mut errors = Vec::new();
-        let names = Names::new(&origin.name);
+        let names = Names::new(&metadata.name);
         let (tag, version) = tag(spec, running, operator, &mut errors);
-        let newly_chosen = unpacked::newly_chosen(&origin, spec, &version, running, operator);
+        let newly_chosen = unpacked::newly_chosen(&metadata, spec, &version, running, operator);
         if running.is_new && newly_chosen.is_some() {
-            origin.tune_by_default();
+            metadata.tune_by_default();
         }
         let or_default =
             |own: Option<&str>, default: &str| own.map_or_else(|| operator.image(default), str::to_owned);
-        let chosen = origin.unpacked_image().or(newly_chosen);
+        let chosen = metadata.unpacked_image().or(newly_chosen);
         let (official, runs) = (operator.image(K0S_IMAGE), running.image.map(Image::of));
-        let repository = unpacked::repository(&origin, spec, (chosen, &official), runs, (&tag, &version));
+        let repository = unpacked::repository(&metadata, spec, (chosen, &official), runs, (&tag, &version));
         let name = repository.unwrap_or(&official);
         let mut image = spec.own_image().map_or(Image { name, tag: None, digest: None }, Image::of);
         image.tag.get_or_insert(&tag);
@@ -181,7 +181,7 @@ impl<'a> Desired<'a> {
         let disabled = routing.map(|_| "endpoint-reconciler");
         // An item that the start script expands passes as one word.
         let item = |item: &String| {
-            if origin.go.is_some() && takeover::hosted::expands(item) {
+            if metadata.go.is_some() && takeover::hosted::expands(item) {
                 item.chars().flat_map(|letter| ['\\', letter]).collect()
             } else {
                 item.clone()
@@ -207,8 +207,8 @@ impl<'a> Desired<'a> {
             Some(_) => (None, Vec::new()),
         };
         Ok(Self {
-            mark_id: origin.uid.clone(),
-            origin,
+            mark_id: metadata.uid.clone(),
+            metadata,
             names,
             spec,
             version,
@@ -260,7 +260,7 @@ impl<'a> Desired<'a> {
 
     /// The Secret for a purpose: the one that `spec.certificateRefs` names, or the generated one.
     pub fn certificate_secret(&self, purpose: CertificateType) -> String {
-        self.spec.certificate_secret(&self.origin.name, purpose)
+        self.spec.certificate_secret(&self.metadata.name, purpose)
     }
 
     /// Whether the kubelet can read `/readyz` without credentials. This takes an authentication configuration, which
@@ -275,7 +275,7 @@ impl<'a> Desired<'a> {
     /// The value of the annotation that asks for a restart of the control plane pods, and the one for the etcd pods. A
     /// new value, whatever it is, restarts them.
     pub(crate) fn restart_at(&self) -> (Option<&str>, Option<&str>) {
-        let value = self.origin.annotations.get("k0smotron.io/restart-at").map_or("", |value| value.trim());
+        let value = self.metadata.annotations.get("k0smotron.io/restart-at").map_or("", |value| value.trim());
         match value.strip_prefix("etcd/") {
             Some(etcd) => (None, Some(etcd)),
             None => (Some(value).filter(|value| !value.is_empty()), None),

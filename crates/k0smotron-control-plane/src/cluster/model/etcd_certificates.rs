@@ -52,7 +52,7 @@ impl EtcdCertificate {
         let names = pki::EtcdNames {
             headless: &headless,
             client: Some(&client),
-            namespace: &desired.origin.namespace,
+            namespace: &desired.metadata.namespace,
             domain: &desired.domain,
         };
         match self.purpose() {

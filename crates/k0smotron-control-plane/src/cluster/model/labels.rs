@@ -66,7 +66,7 @@ impl Component {
 
 /// The metadata of the cluster that its objects are built from.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Origin {
+pub struct ClusterMetadata {
     /// Name of the cluster.
     pub name: String,
     /// Its namespace.
@@ -98,7 +98,7 @@ pub struct FromGo {
     pub authorities: Option<String>,
 }
 
-impl Origin {
+impl ClusterMetadata {
     /// The labels of an object. Those of the user are copied first, so that they cannot replace ours.
     pub fn labels(&self, component: Component) -> BTreeMap<String, String> {
         let mut labels = self.labels.clone();
@@ -248,15 +248,21 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn origin(labels: BTreeMap<String, String>) -> Origin {
-        Origin { name: "one".into(), namespace: "ns".into(), uid: "u".into(), labels, ..Origin::default() }
+    fn metadata(labels: BTreeMap<String, String>) -> ClusterMetadata {
+        ClusterMetadata {
+            name: "one".into(),
+            namespace: "ns".into(),
+            uid: "u".into(),
+            labels,
+            ..ClusterMetadata::default()
+        }
     }
 
     proptest! {
         /// H-5.
         #[test]
         fn no_label_of_the_user_enters_a_selector_or_a_pod(labels in proptest::collection::btree_map("[a-z./]{1,20}", "[a-z]{0,5}", 0..5)) {
-            let (plain, labelled) = (origin(BTreeMap::new()), origin(labels));
+            let (plain, labelled) = (metadata(BTreeMap::new()), metadata(labels));
             prop_assert_eq!(plain.control_plane_selector(), labelled.control_plane_selector());
             prop_assert_eq!(plain.control_plane_pod(), labelled.control_plane_pod());
             prop_assert_eq!(plain.etcd_selector(), labelled.etcd_selector());
@@ -267,7 +273,7 @@ mod tests {
     #[test]
     fn the_users_labels_reach_metadata_and_never_replace_ours() {
         let user = [("app", "y"), ("team", "z"), ("k0smotron.io/x", "no"), (COMPONENT, "x")];
-        let labels = origin(user.map(|(k, v)| (k.to_owned(), v.to_owned())).into()).labels(Component::Etcd);
+        let labels = metadata(user.map(|(k, v)| (k.to_owned(), v.to_owned())).into()).labels(Component::Etcd);
         assert_eq!(labels["app"], "k0smotron");
         assert_eq!(labels["team"], "z");
         assert_eq!(labels[COMPONENT], "etcd");
@@ -277,17 +283,17 @@ mod tests {
     /// H-6.
     #[test]
     fn annotations_that_configure_load_balancers_reach_the_service() {
-        let mut origin = origin(BTreeMap::new());
+        let mut metadata = metadata(BTreeMap::new());
         for key in [
             "service.beta.kubernetes.io/x",
             "kubectl.kubernetes.io/last-applied-configuration",
             "k0smotron.io/restart-at",
             "cluster.x-k8s.io/paused",
         ] {
-            origin.annotations.insert(key.to_owned(), "v".to_owned());
+            metadata.annotations.insert(key.to_owned(), "v".to_owned());
         }
         assert_eq!(
-            origin.service_annotations().into_keys().collect::<Vec<_>>(),
+            metadata.service_annotations().into_keys().collect::<Vec<_>>(),
             ["service.beta.kubernetes.io/x"]
         );
     }

@@ -15,7 +15,7 @@ use super::facts::{
     BudgetFact, ClaimFact, ConfigMapFact, NodeFact, Object, PodFact, SecretFact, ServiceFact, SetFact,
 };
 use super::hosting::Hosting;
-use super::labels::Origin;
+use super::labels::ClusterMetadata;
 use super::members::{Database, MemberList};
 use super::names::Names;
 use super::placement::Placement;
@@ -34,7 +34,7 @@ pub struct Observed {
     /// Settings of the manager.
     pub operator: Operator,
     /// The metadata of the cluster.
-    pub origin: Origin,
+    pub metadata: ClusterMetadata,
     /// Its generation.
     pub generation: Option<i64>,
     /// When it was created.
@@ -255,7 +255,7 @@ impl Observed {
 
     /// The names of the generated objects.
     pub fn names(&self) -> Names {
-        Names::new(&self.origin.name)
+        Names::new(&self.metadata.name)
     }
 
     /// The StatefulSets, that of etcd first.
@@ -270,7 +270,7 @@ impl Observed {
 
     /// The Secret with the encryption keys.
     pub(crate) fn key_secret(&self) -> Option<&Object<SecretFact>> {
-        self.secret(&encryption::secret_name(&self.origin.name))
+        self.secret(&encryption::secret_name(&self.metadata.name))
     }
 
     /// The keys in it.

@@ -1,7 +1,7 @@
 //! Whose an object is (H-7).
 
 use super::facts::Object;
-use super::labels::{CLUSTER_UID, Origin};
+use super::labels::{CLUSTER_UID, ClusterMetadata};
 
 /// What the controlling owner and the labels of an object say about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Ownership {
     }
 }
 
-impl Origin {
+impl ClusterMetadata {
     /// Whose an object is. Pods and PVCs belong to their StatefulSets, so only [`Self::has_labelled`] applies to them.
     pub(crate) fn ownership<F: ?Sized>(&self, object: &Object<F>) -> Ownership {
         let has_name = object.labels.get("cluster") == Some(&self.name);

@@ -1,7 +1,7 @@
 //! The mark of a Cluster that has served. Unlike the status it is in every backup, and unlike the generated objects it
 //! cannot arrive later than the Cluster.
 
-use super::labels::Origin;
+use super::labels::ClusterMetadata;
 
 /// The annotation: `<name>/<uid>/<uid of a pod>`. The name keeps it from applying to a copy of the manifest.
 pub const SERVED_AS: &str = "k0smotron.io/served-as";
@@ -15,7 +15,7 @@ pub struct Served<'a> {
     pub pod: &'a str,
 }
 
-impl Origin {
+impl ClusterMetadata {
     /// The mark, unless the cluster starts empty.
     pub fn served(&self) -> Option<Served<'_>> {
         self.mark().filter(|_| !self.starts_empty())

@@ -8,7 +8,7 @@ use k8s_openapi::ByteString;
 use serde::{Deserialize, Serialize};
 
 use super::facts::data_digest;
-use super::labels::Origin;
+use super::labels::ClusterMetadata;
 
 /// The back end, resolved from the spec and its data source.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -126,11 +126,11 @@ impl<'a> Storage<'a> {
     }
 
     /// The part of it that cannot change. Other releases compare these texts.
-    pub fn identity(self, origin: &Origin, replicas: i32) -> String {
+    pub fn identity(self, metadata: &ClusterMetadata, replicas: i32) -> String {
         match self {
             Self::ManagedEtcd => "etcd".to_owned(),
             Self::ExternalEtcd(it) => {
-                format!("an external etcd with prefix {}", it.prefix_of(&origin.namespace, &origin.name))
+                format!("an external etcd with prefix {}", it.prefix_of(&metadata.namespace, &metadata.name))
             }
             Self::InPod { by_source: false, .. } => "kine with sqlite".to_owned(),
             Self::InPod { .. } | Self::Server | Self::Unknown => "kine with a data source".to_owned(),

@@ -1,11 +1,11 @@
 //! Which clusters have the tuned start script (H-144).
 
-use super::labels::Origin;
+use super::labels::ClusterMetadata;
 
 /// Annotation of a Cluster: `true` selects the tuned start script. It is recorded together with the image of a new cluster.
 pub const TUNED: &str = "k0smotron.io/tuned";
 
-impl Origin {
+impl ClusterMetadata {
     /// Whether [`TUNED`] is on.
     pub(crate) fn is_tuned(&self) -> bool {
         self.annotations.get(TUNED).is_some_and(|value| value == "true")

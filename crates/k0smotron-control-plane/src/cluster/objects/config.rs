@@ -178,7 +178,7 @@ fn konnectivity_address(desired: &Desired<'_>) -> Option<String> {
 /// type. The names of all types are included, because after a change of the type pods that have not restarted yet serve
 /// behind the new Service.
 fn sans(desired: &Desired<'_>, discovered: &Discovered<'_>, external: &str) -> Vec<String> {
-    let (namespace, domain) = (&desired.origin.namespace, &desired.domain);
+    let (namespace, domain) = (&desired.metadata.namespace, &desired.domain);
     let mut sans = vec![external.to_owned(), discovered.endpoint.host.clone()];
     for type_ in [ServiceType::ClusterIp, ServiceType::NodePort, ServiceType::LoadBalancer] {
         let service = desired.names.service(type_);
@@ -216,7 +216,7 @@ pub fn dynamic_part(desired: &Desired<'_>) -> (Value, String) {
 pub(in crate::cluster) fn with_digest(desired: &Desired<'_>, part: &Value) -> (Value, String) {
     let part = sorted(part);
     // A restore brings back an old configuration, so the present one must be applied again.
-    let restores = desired.origin.annotations.get(RESTORES);
+    let restores = desired.metadata.annotations.get(RESTORES);
     let digest = restores.map_or_else(|| digest(&part), |count| digest(&json!([part, count])));
     (part, digest)
 }
@@ -249,7 +249,7 @@ pub fn placeholder(desired: &Desired<'_>) -> Option<&'static str> {
 /// The ConfigMap in which users can read the configuration.
 pub fn config_map(desired: &Desired<'_>, discovered: &Discovered<'_>) -> DynamicObject {
     let text = yaml(&generated(desired, desired.config.clone(), discovered, placeholder(desired)));
-    desired.origin.config_map(&desired.names.config(), Component::ClusterConfig, &json!({KEY: text}))
+    desired.metadata.config_map(&desired.names.config(), Component::ClusterConfig, &json!({KEY: text}))
 }
 
 /// The Secret with one revision of the configuration, which pods mount. It is immutable, so that a rollback finds the
@@ -281,7 +281,7 @@ pub fn config_secret(
             body["data"][format!("etcd-{file}")] = json!(text.as_ref().unwrap_or(content));
         }
     }
-    Ok(desired.origin.secret(
+    Ok(desired.metadata.secret(
         name,
         Component::ClusterConfig,
         [(DYNAMIC_PART.to_owned(), dynamic_part(desired).1)].into(),

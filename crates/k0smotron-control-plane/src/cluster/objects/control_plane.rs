@@ -57,10 +57,10 @@ pub(super) fn set_of(
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    let Desired { origin, names, spec, .. } = desired;
+    let Desired { metadata, names, spec, .. } = desired;
     let (name, selector, deletes_claims) = match component {
-        Component::Etcd => (names.etcd(), origin.etcd_selector(), spec.auto_delete_etcd_claims()),
-        _ => (names.control_plane(), origin.control_plane_selector(), spec.auto_delete_claims()),
+        Component::Etcd => (names.etcd(), metadata.etcd_selector(), spec.auto_delete_etcd_claims()),
+        _ => (names.control_plane(), metadata.control_plane_selector(), spec.auto_delete_claims()),
     };
     let (service, policy) = match component {
         Component::Etcd => (names.etcd_peers(), "Parallel"),
@@ -81,8 +81,8 @@ pub(super) fn set_of(
         "volumeClaimTemplates": claims,
         "template": template.body,
     }});
-    let labels = origin.labels(component);
-    origin.object_with(("apps/v1", "StatefulSet"), &name, labels, template.annotations.clone(), body)
+    let labels = metadata.labels(component);
+    metadata.object_with(("apps/v1", "StatefulSet"), &name, labels, template.annotations.clone(), body)
 }
 
 /// A claim template as the API server stores it. An apply replaces the whole list, so the defaults must be in it.
@@ -149,7 +149,7 @@ pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secre
     let (restart_at, _) = desired.restart_at();
     let mut template = clean(json!({
         "metadata": {
-            "labels": desired.origin.control_plane_pod(),
+            "labels": desired.metadata.control_plane_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
         },
         "spec": {
@@ -160,8 +160,8 @@ pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secre
             "imagePullSecrets": desired.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
             "terminationGracePeriodSeconds": 60,
             "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}, "sysctls": sysctls},
-            "affinity": affinity(&json!(desired.origin.control_plane_selector())),
-            "topologySpreadConstraints": spread(desired, &json!(desired.origin.control_plane_selector())),
+            "affinity": affinity(&json!(desired.metadata.control_plane_selector())),
+            "topologySpreadConstraints": spread(desired, &json!(desired.metadata.control_plane_selector())),
             "containers": [{
                 "name": "controller",
                 "image": desired.image,

@@ -38,18 +38,18 @@ const MODE_KEY: u32 = 0o640;
 
 /// The headless Service, for members: they must find each other before they are Ready.
 pub fn peer_service(desired: &Desired<'_>) -> DynamicObject {
-    let body = service::headless(&desired.origin.etcd_selector(), &[("client", 2379), ("peer", 2380)]);
-    desired.origin.object(("v1", "Service"), &desired.names.etcd_peers(), Component::Etcd, body)
+    let body = service::headless(&desired.metadata.etcd_selector(), &[("client", 2379), ("peer", 2380)]);
+    desired.metadata.object(("v1", "Service"), &desired.names.etcd_peers(), Component::Etcd, body)
 }
 
 /// The Service for API servers. Its requests reach Ready pods only, so neither a member that is down nor a learner.
 pub fn client_service(desired: &Desired<'_>) -> DynamicObject {
     let body = json!({"spec": {
         "type": "ClusterIP",
-        "selector": desired.origin.etcd_selector(),
+        "selector": desired.metadata.etcd_selector(),
         "ports": [{"name": "client", "port": 2379, "protocol": "TCP", "targetPort": 2379}],
     }});
-    desired.origin.object(("v1", "Service"), &desired.names.etcd_clients(), Component::Etcd, body)
+    desired.metadata.object(("v1", "Service"), &desired.names.etcd_clients(), Component::Etcd, body)
 }
 
 /// The ConfigMap with the record of the members and the file of each member that may start without data.
@@ -65,7 +65,7 @@ pub(in crate::cluster) fn members_during(
 ) -> DynamicObject {
     let mut data = record.files(&peers(desired));
     data.insert("members.json".to_owned(), recovery.map_or_else(|| record.text(), |it| it.text_with(record)));
-    desired.origin.config_map(&desired.names.etcd_members(), Component::Etcd, &json!(data))
+    desired.metadata.config_map(&desired.names.etcd_members(), Component::Etcd, &json!(data))
 }
 
 /// The domain under which members find each other.
@@ -75,7 +75,7 @@ pub fn peers(desired: &Desired<'_>) -> String {
 
 /// The domain of the members in their certificates.
 pub fn domain(desired: &Desired<'_>) -> String {
-    format!("{}.{}.svc", desired.names.etcd_peers(), desired.origin.namespace)
+    format!("{}.{}.svc", desired.names.etcd_peers(), desired.metadata.namespace)
 }
 
 /// The claim templates of a new StatefulSet.
@@ -95,7 +95,7 @@ pub fn stateful_set(
 
 /// The pod template. It does not depend on the number of members, because scaling must not restart pods (H-28).
 pub fn template(desired: &Desired<'_>) -> Value {
-    let from_go = desired.origin.go.as_ref().and(desired.spec.etcd());
+    let from_go = desired.metadata.go.as_ref().and(desired.spec.etcd());
     // The kubelet expands variables in it, as it does in Go's script.
     let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(desired)));
     let check = restricted::check_access(desired, "/var/lib/k0s/etcd /var/lib/k0s/etcd/member");
@@ -122,7 +122,7 @@ pub fn template(desired: &Desired<'_>) -> Value {
     let resources = desired.spec.etcd().and_then(|etcd| etcd.resources.as_ref());
     let mut template = clean(json!({
         "metadata": {
-            "labels": desired.origin.etcd_pod(),
+            "labels": desired.metadata.etcd_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
         },
         "spec": {
@@ -132,8 +132,8 @@ pub fn template(desired: &Desired<'_>) -> Value {
             FORMER_SERVICE_ACCOUNT: desired.spec.desired_service_account(),
             "imagePullSecrets": desired.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
             "securityContext": {"fsGroup": GROUP, "seccompProfile": {"type": "RuntimeDefault"}},
-            "affinity": affinity(&json!(desired.origin.etcd_selector())),
-            "topologySpreadConstraints": spread(desired, &json!(desired.origin.etcd_selector())),
+            "affinity": affinity(&json!(desired.metadata.etcd_selector())),
+            "topologySpreadConstraints": spread(desired, &json!(desired.metadata.etcd_selector())),
             "containers": [{
                 "name": "etcd",
                 "image": desired.etcd_image,
@@ -191,7 +191,7 @@ fn arguments(desired: &Desired<'_>) -> Vec<String> {
     .map(ToOwned::to_owned)
     .into();
     args.extend([
-        format!("--initial-cluster-token={}", desired.origin.uid),
+        format!("--initial-cluster-token={}", desired.metadata.uid),
         format!("--trusted-ca-file={PKI}/ca.crt"),
         format!("--cert-file={PKI}/server.crt"),
         format!("--key-file={PKI}/server.key"),

@@ -57,10 +57,10 @@ pub fn pods(
         let mut map = |field: &str| serde_json::from_value(pod["metadata"][field].take()).unwrap_or_default();
         let (mut labels, annotations): (BTreeMap<_, _>, _) = (map("labels"), map("annotations"));
         // The manager watches pods by these.
-        labels.extend(desired.origin.labels(Component::ControlPlane));
+        labels.extend(desired.metadata.labels(Component::ControlPlane));
         // Without it, neither the Service nor the disruption budget selects the pod.
         labels.remove("cluster.x-k8s.io/control-plane");
-        desired.origin.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
+        desired.metadata.object_with(("v1", "Pod"), &name, labels, annotations, json!({"spec": pod["spec"]}))
     };
     // A policy may demand a node selector, or forbid naming a node.
     auxiliary_pod::variants(&pod, &model, LIMITS).into_iter().chain(anywhere).map(object).collect()

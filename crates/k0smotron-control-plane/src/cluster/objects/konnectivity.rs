@@ -76,5 +76,5 @@ pub fn agents(desired: &Desired<'_>) -> Option<DynamicObject> {
         }}),
     ]);
     let files = json!({file_name(AGENT, &text): text});
-    Some(desired.origin.config_map(&desired.names.konnectivity(), Component::Ingress, &files))
+    Some(desired.metadata.config_map(&desired.names.konnectivity(), Component::Ingress, &files))
 }

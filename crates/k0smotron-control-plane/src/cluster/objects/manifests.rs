@@ -16,7 +16,7 @@ pub fn telemetry(desired: &Desired<'_>) -> DynamicObject {
         let text = documents(&k0s::workers_only_policy());
         files[file_name("autopilot", &text)] = text.as_str().into();
     }
-    let mut map = desired.origin.config_map(&desired.names.telemetry(), Component::Telemetry, &files);
+    let mut map = desired.metadata.config_map(&desired.names.telemetry(), Component::Telemetry, &files);
     super::owner_check::add_to(&mut map, desired);
     map
 }
@@ -25,7 +25,7 @@ pub fn telemetry(desired: &Desired<'_>) -> DynamicObject {
 pub fn endpoint(desired: &Desired<'_>, endpoint: &Endpoint) -> DynamicObject {
     let data = json!({"apiServerHost": endpoint.host, "apiServerPort": endpoint.port.to_string()});
     let files = json!({"endpoint.yaml": in_kube_system("control-plane-endpoint", &data)});
-    desired.origin.config_map(&desired.names.endpoint(), Component::ControlPlane, &files)
+    desired.metadata.config_map(&desired.names.endpoint(), Component::ControlPlane, &files)
 }
 
 /// The manifest of a ConfigMap in that namespace.

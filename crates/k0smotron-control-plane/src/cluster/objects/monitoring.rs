@@ -32,12 +32,12 @@ pub fn config_map(desired: &Desired<'_>, discovered: &Discovered<'_>) -> Option<
     desired.spec.is_monitored().then(|| {
         let data =
             json!({"prometheus.yml": yaml(&prometheus(desired, discovered)), "nginx.conf": nginx(discovered)});
-        desired.origin.config_map(&desired.names.monitoring(), Component::Monitoring, &data)
+        desired.metadata.config_map(&desired.names.monitoring(), Component::Monitoring, &data)
     })
 }
 
 fn prometheus(desired: &Desired<'_>, discovered: &Discovered<'_>) -> Value {
-    let (cluster, namespace) = (&desired.origin.name, &desired.origin.namespace);
+    let (cluster, namespace) = (&desired.metadata.name, &desired.metadata.namespace);
     let components = [
         ("kube-apiserver", discovered.ports.0),
         ("kube-scheduler", 10259),

@@ -61,7 +61,7 @@ jetstream {{ store_dir: {DATA:?}, sync_interval: always, max_file_store: 1TB }}
 }
 
 fn domain(desired: &Desired<'_>) -> String {
-    format!("{}.{}.svc", desired.names.nats_peers(), desired.origin.namespace)
+    format!("{}.{}.svc", desired.names.nats_peers(), desired.metadata.namespace)
 }
 
 /// The name of the Secret with the certificate of the replicas, if the spec has several.
@@ -79,8 +79,8 @@ pub(crate) fn secret(desired: &Desired<'_>, name: &str, now: Timestamp) -> anyho
 
 /// The headless Service: replicas must find each other before they are Ready.
 pub(crate) fn service(desired: &Desired<'_>) -> DynamicObject {
-    let body = service::headless(&desired.origin.control_plane_selector(), &[("cluster", NATS_PORT)]);
-    desired.origin.object(("v1", "Service"), &desired.names.nats_peers(), Component::Nats, body)
+    let body = service::headless(&desired.metadata.control_plane_selector(), &[("cluster", NATS_PORT)]);
+    desired.metadata.object(("v1", "Service"), &desired.names.nats_peers(), Component::Nats, body)
 }
 
 /// The claim template.

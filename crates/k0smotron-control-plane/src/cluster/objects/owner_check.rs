@@ -69,11 +69,11 @@ pub(in crate::cluster) fn mark(desired: &Desired<'_>) -> DataMark {
 
 /// Adds to the ConfigMap what the pods expect, and the mark for Snapshots and for the time when the PVCs are lost.
 pub(super) fn add_to(map: &mut DynamicObject, desired: &Desired<'_>) {
-    let (origin, has_claims) = (&desired.origin, desired.storage.location() == Location::Claims);
+    let (metadata, has_claims) = (&desired.metadata, desired.storage.location() == Location::Claims);
     if has_claims {
-        let any = if origin.reuses_volumes() { " any" } else { "" };
+        let any = if metadata.reuses_volumes() { " any" } else { "" };
         map.data["data"][FILE] =
-            format!("{} {}/{}{any}\n", desired.mark_id, origin.namespace, origin.name).into();
+            format!("{} {}/{}{any}\n", desired.mark_id, metadata.namespace, metadata.name).into();
     }
     if has_claims || inventory::needs_data_record(desired.spec) {
         map.annotations_mut().insert(DATA_MARK.to_owned(), json!(mark(desired)).to_string());

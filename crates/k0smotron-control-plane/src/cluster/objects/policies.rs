@@ -14,7 +14,7 @@ use crate::cluster::model::labels::Component;
 /// The policy of the control plane pods, which listen at these ports for the API and for konnectivity.
 pub fn of_control_plane(desired: &Desired<'_>, ports: (u16, u16)) -> Option<DynamicObject> {
     let settings = desired.spec.network_policies()?;
-    let selector = desired.origin.control_plane_selector();
+    let selector = desired.metadata.control_plane_selector();
     let clients = settings.api_from.as_ref().map(|peers| {
         let managers = namespaces(desired.manager_namespace.iter().chain(&desired.api_client_namespaces));
         peers.iter().map(|peer| json!(peer)).chain(managers).chain([pods(&selector)]).collect()
@@ -33,8 +33,8 @@ pub fn of_control_plane(desired: &Desired<'_>, ports: (u16, u16)) -> Option<Dyna
 /// The policy of the etcd pods.
 pub fn of_etcd(desired: &Desired<'_>) -> Option<DynamicObject> {
     desired.spec.network_policies().filter(|_| desired.runs_etcd())?;
-    let selector = desired.origin.etcd_selector();
-    let mut clients = vec![pods(&selector), pods(&desired.origin.control_plane_selector())];
+    let selector = desired.metadata.etcd_selector();
+    let mut clients = vec![pods(&selector), pods(&desired.metadata.control_plane_selector())];
     clients.extend(namespaces(desired.manager_namespace.iter()));
     let jobs = [(snapshot_jobs::LABEL.to_owned(), "true".to_owned())].into();
     clients.extend(desired.spec.backup.is_some().then(|| pods(&jobs)));
@@ -65,13 +65,13 @@ fn policy(
 ) -> DynamicObject {
     let spec =
         json!({"podSelector": {"matchLabels": selector}, "policyTypes": ["Ingress"], "ingress": rules});
-    desired.origin.object(("networking.k8s.io/v1", "NetworkPolicy"), name, component, json!({"spec": spec}))
+    desired.metadata.object(("networking.k8s.io/v1", "NetworkPolicy"), name, component, json!({"spec": spec}))
 }
 
 /// The budget of the control plane. A single pod needs none, because that would only block drains.
 pub fn budget_of_control_plane(desired: &Desired<'_>) -> Option<DynamicObject> {
     let spec = json!({
-        "selector": {"matchLabels": desired.origin.control_plane_selector()},
+        "selector": {"matchLabels": desired.metadata.control_plane_selector()},
         "maxUnavailable": 1,
         "unhealthyPodEvictionPolicy": "AlwaysAllow",
     });
@@ -83,7 +83,7 @@ pub fn budget_of_control_plane(desired: &Desired<'_>) -> Option<DynamicObject> {
 /// differ while a member is added or replaced.
 pub fn budget_of_etcd(desired: &Desired<'_>, members: usize) -> Option<DynamicObject> {
     let spec = json!({
-        "selector": {"matchLabels": desired.origin.etcd_selector()},
+        "selector": {"matchLabels": desired.metadata.etcd_selector()},
         "minAvailable": quorum(members).max(members.saturating_sub(1)),
         "unhealthyPodEvictionPolicy": "IfHealthyBudget",
     });
@@ -93,9 +93,9 @@ pub fn budget_of_etcd(desired: &Desired<'_>, members: usize) -> Option<DynamicOb
 /// The budget that refuses each eviction of the pods with the database, except that of a removed member.
 pub fn budget_of_only_copy(desired: &Desired<'_>, removed: Option<String>) -> Option<DynamicObject> {
     let (name, component, selector) = if desired.runs_etcd() {
-        (desired.names.etcd(), Component::Etcd, desired.origin.etcd_selector())
+        (desired.names.etcd(), Component::Etcd, desired.metadata.etcd_selector())
     } else {
-        (desired.names.control_plane(), Component::ControlPlane, desired.origin.control_plane_selector())
+        (desired.names.control_plane(), Component::ControlPlane, desired.metadata.control_plane_selector())
     };
     let others = removed.map(
         |pod| json!([{"key": "statefulset.kubernetes.io/pod-name", "operator": "NotIn", "values": [pod]}]),
@@ -110,5 +110,5 @@ pub fn budget_of_only_copy(desired: &Desired<'_>, removed: Option<String>) -> Op
 
 fn budget(desired: &Desired<'_>, name: &str, component: Component, spec: &Value) -> Option<DynamicObject> {
     let kind = ("policy/v1", "PodDisruptionBudget");
-    desired.spec.has_budgets().then(|| desired.origin.object(kind, name, component, json!({"spec": spec})))
+    desired.spec.has_budgets().then(|| desired.metadata.object(kind, name, component, json!({"spec": spec})))
 }

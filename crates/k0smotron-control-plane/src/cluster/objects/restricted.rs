@@ -46,7 +46,7 @@ const SHARE_SQLITE: &str = r#"  umask 027
 
 /// The user of the pods, if they are restricted.
 pub fn user(desired: &Desired<'_>) -> Option<PodUser> {
-    let recorded = || desired.origin.annotations.get(POD_USER).and_then(|text| PodUser::parse(text));
+    let recorded = || desired.metadata.annotations.get(POD_USER).and_then(|text| PodUser::parse(text));
     desired.spec.is_restricted().then(|| recorded().unwrap_or_default())
 }
 
@@ -115,7 +115,7 @@ pub(super) fn script(desired: &Desired<'_>, script: &str) -> String {
 
 /// The lines for a pod with root in a cluster that may have been restricted before.
 pub(super) fn after_way_back(desired: &Desired<'_>) -> String {
-    let is_back = !desired.spec.is_restricted() && desired.origin.annotations.contains_key(POD_USER);
+    let is_back = !desired.spec.is_restricted() && desired.metadata.annotations.contains_key(POD_USER);
     if is_back { with_sqlite(desired, CLOSE_SQLITE) } else { String::new() }
 }
 

@@ -107,10 +107,16 @@ impl Route<'_> {
         };
         let class = settings.class_name.as_ref().filter(|class| !class.is_empty());
         let body = json!({"spec": {"ingressClassName": class, "rules": self.hosts.iter().map(rule).collect::<Value>()}});
-        let mut annotations = desired.origin.service_annotations();
+        let mut annotations = desired.metadata.service_annotations();
         annotations.extend(settings.annotations.clone());
-        let labels = desired.origin.labels(Component::Ingress);
-        desired.origin.object_with(("networking.k8s.io/v1", "Ingress"), &self.name, labels, annotations, body)
+        let labels = desired.metadata.labels(Component::Ingress);
+        desired.metadata.object_with(
+            ("networking.k8s.io/v1", "Ingress"),
+            &self.name,
+            labels,
+            annotations,
+            body,
+        )
     }
 
     /// An apply replaces its lists as a whole, so they contain the defaults of the Gateway API.
@@ -137,8 +143,8 @@ impl Route<'_> {
             "rules": [{"backendRefs": [service]}],
         }});
         let mut labels = settings.labels.clone();
-        labels.extend(desired.origin.labels(Component::Ingress));
-        desired.origin.object_with(
+        labels.extend(desired.metadata.labels(Component::Ingress));
+        desired.metadata.object_with(
             (version, TLS_ROUTE.1),
             &self.name,
             labels,

@@ -79,7 +79,7 @@ pub fn guard(desired: &Desired<'_>) -> Option<String> {
 fn has_usual_database(desired: &Desired<'_>) -> bool {
     let moves_it = |flag: &k0s::Flag<'_>| matches!(flag.name, "--data-dir" | "--config" | "-c");
     desired.spec.backend() == Backend::Sqlite
-        && desired.origin.go.is_none()
+        && desired.metadata.go.is_none()
         && desired.spec.patches.is_empty()
         && desired.config.get("storage.kine").is_none()
         && !k0s::flags(&desired.spec.control_plane_flags).iter().any(moves_it)
@@ -146,9 +146,9 @@ pub fn command(desired: &Desired<'_>) -> Vec<String> {
     if !Stacks::are_held_by(&script) {
         script.insert_str(0, &hold(desired, Some(&desired.version)));
     }
-    if desired.origin.go.is_some() {
+    if desired.metadata.go.is_some() {
         let lines = takeover::hosted::prologue(
-            &desired.origin.name,
+            &desired.metadata.name,
             &desired.spec.control_plane_flags,
             &desired.flags,
         );
@@ -181,8 +181,8 @@ pub fn patched(desired: &Desired<'_>) -> Result<Option<String>, ValidationError>
     if customise::patches(desired, customise::ENTRYPOINT).next().is_none() {
         return Ok(None);
     }
-    let (name, script) = (format!("kmc-entrypoint-{}-config", desired.origin.name), generated(desired));
-    let map = desired.origin.config_map(&name, Component::Entrypoint, &json!({KEY: script}));
+    let (name, script) = (format!("kmc-entrypoint-{}-config", desired.metadata.name), generated(desired));
+    let map = desired.metadata.config_map(&name, Component::Entrypoint, &json!({KEY: script}));
     let patched = customise::text(desired, map, KEY)?;
     // The kubelet would expand variables in it.
     Ok((patched != script).then(|| patched.replace('$', "$$")))

@@ -15,7 +15,7 @@ use workload::keys::{pair_data, secret_body};
 
 use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object};
-use crate::cluster::model::labels::{Component, Origin};
+use crate::cluster::model::labels::{ClusterMetadata, Component};
 
 /// Annotation of a generated CA: the CAs are copied for kept PVCs at once, and not only at a rollout or the deletion.
 /// Stored CAs without it do not get it, so that a manager upgrade writes nothing.
@@ -35,14 +35,14 @@ pub(in crate::cluster) fn kept_entries(ca: CertificateType) -> [String; 2] {
 
 /// The copy of the CAs, which garbage collection deletes with the last of these PVCs.
 pub(in crate::cluster) fn kept<'a>(
-    origin: &Origin,
+    metadata: &ClusterMetadata,
     name: &str,
     data: Vec<(String, Vec<u8>)>,
     claims: impl Iterator<Item = &'a Object<ClaimFact>>,
 ) -> DynamicObject {
     let data: BTreeMap<_, _> = data.into_iter().map(|(entry, bytes)| (entry, ByteString(bytes))).collect();
     let body = json!({"type": "Opaque", "data": data});
-    let mut secret = origin.secret(name, Component::Certificates, BTreeMap::new(), body);
+    let mut secret = metadata.secret(name, Component::Certificates, BTreeMap::new(), body);
     secret.metadata.owner_references = Some(claims.map(as_owner).collect());
     secret
 }
@@ -112,7 +112,7 @@ pub(in crate::cluster) fn record(
     text: String,
 ) -> DynamicObject {
     let body = json!({"type": "Opaque", "data": {key: ByteString(text.into_bytes())}});
-    desired.origin.secret(name, Component::ControlPlane, BTreeMap::new(), body)
+    desired.metadata.secret(name, Component::ControlPlane, BTreeMap::new(), body)
 }
 
 fn secret(
@@ -124,5 +124,5 @@ fn secret(
     mut annotations: BTreeMap<String, String>,
 ) -> DynamicObject {
     let body = secret_body(data, issued_for, &mut annotations);
-    desired.origin.secret(name, component, annotations, body)
+    desired.metadata.secret(name, component, annotations, body)
 }

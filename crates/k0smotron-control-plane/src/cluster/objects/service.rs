@@ -27,7 +27,7 @@ pub(crate) fn service(desired: &Desired<'_>) -> DynamicObject {
     let outside = type_ != ServiceType::ClusterIp;
     let body = json!({"spec": {
         "type": type_,
-        "selector": desired.origin.control_plane_selector(),
+        "selector": desired.metadata.control_plane_selector(),
         "ports": [port("api", desired.spec.api_port()), port("konnectivity", desired.spec.konnectivity_port())],
         "loadBalancerClass": spec.load_balancer_class.filter(|class| balanced && !class.is_empty()),
         "loadBalancerSourceRanges": Some(spec.load_balancer_source_ranges).filter(|all| balanced && !all.is_empty()),
@@ -36,10 +36,10 @@ pub(crate) fn service(desired: &Desired<'_>) -> DynamicObject {
         "ipFamilies": Some(spec.ip_families).filter(|all| !all.is_empty()),
     }});
     let mut labels: BTreeMap<_, _> = spec.labels;
-    labels.extend(desired.origin.labels(Component::ControlPlane));
-    let mut annotations = desired.origin.service_annotations();
+    labels.extend(desired.metadata.labels(Component::ControlPlane));
+    let mut annotations = desired.metadata.service_annotations();
     annotations.extend(spec.annotations);
-    desired.origin.object_with(("v1", "Service"), &desired.service_name(), labels, annotations, body)
+    desired.metadata.object_with(("v1", "Service"), &desired.service_name(), labels, annotations, body)
 }
 
 /// The body of a headless Service with these ports, which also has the pods that are not Ready.

@@ -21,11 +21,13 @@ pub fn config(desired: &Desired<'_>, source: Option<&str>) -> Value {
         json!({"type": "etcd", "etcd": {"externalCluster": cluster}})
     };
     let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
-    let (namespace, name) = (&desired.origin.namespace, &desired.origin.name);
+    let (namespace, name) = (&desired.metadata.namespace, &desired.metadata.name);
     match desired.storage {
-        Storage::ManagedEtcd => {
-            etcd(json!([format!("https://{}:2379", etcd_host(desired))]), desired.origin.etcd_prefix(), true)
-        }
+        Storage::ManagedEtcd => etcd(
+            json!([format!("https://{}:2379", etcd_host(desired))]),
+            desired.metadata.etcd_prefix(),
+            true,
+        ),
         Storage::ExternalEtcd(external) => {
             etcd(json!(external.endpoints), &external.prefix_of(namespace, name), external.secret().is_some())
         }
@@ -38,7 +40,7 @@ pub fn config(desired: &Desired<'_>, source: Option<&str>) -> Value {
 
 /// The name under which API servers reach the managed etcd.
 pub fn etcd_host(desired: &Desired<'_>) -> String {
-    format!("{}.{}.svc", desired.names.etcd_clients(), desired.origin.namespace)
+    format!("{}.{}.svc", desired.names.etcd_clients(), desired.metadata.namespace)
 }
 
 /// Items for the lists of a pod.
@@ -73,8 +75,9 @@ pub fn attachment(desired: &Desired<'_>, config_secret: &str) -> Attachment {
         }
         Storage::EmbeddedNats => {
             let mut secrets = vec![secret(config_secret, &[item("nats.conf", "nats.conf")])];
-            secrets
-                .extend(nats::secret_name(desired.spec, &desired.origin.name).map(|it| json!({"name": it})));
+            secrets.extend(
+                nats::secret_name(desired.spec, &desired.metadata.name).map(|it| json!({"name": it})),
+            );
             let mut all = files(&desired.names.own_volume("nats"), nats::FILES, &secrets);
             all.mounts.insert(0, json!({"name": nats::CLAIM, "mountPath": nats::DATA}));
             all.port = Some(json!({"name": "nats-cluster", "containerPort": NATS_PORT, "protocol": "TCP"}));

@@ -69,8 +69,8 @@ pub fn pod(desired: &Desired<'_>, name: &str, etcd: &SetFact, recovery: &QuorumR
         serde_json::from_value(template["metadata"][field].take()).unwrap_or_default()
     };
     let (mut labels, annotations) = (metadata("labels"), metadata("annotations"));
-    labels.extend(desired.origin.labels(Component::Etcd));
-    desired.origin.object_with(("v1", "Pod"), name, labels, annotations, json!({"spec": spec}))
+    labels.extend(desired.metadata.labels(Component::Etcd));
+    desired.metadata.object_with(("v1", "Pod"), name, labels, annotations, json!({"spec": spec}))
 }
 
 fn push(list: &mut Value, item: Value) {

@@ -18,7 +18,7 @@ const SECONDS_FOR_ETCD: u32 = 60;
 
 /// The lines, which come just before k0s starts.
 pub(super) fn lines(desired: &Desired<'_>) -> String {
-    if !desired.origin.is_tuned() {
+    if !desired.metadata.is_tuned() {
         return String::new();
     }
     let wait = desired.runs_etcd().then(|| wait_for_etcd(&storage::etcd_host(desired), SECONDS_FOR_ETCD));

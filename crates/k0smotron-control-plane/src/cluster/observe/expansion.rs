@@ -74,7 +74,7 @@ impl Reader<'_> {
             return Ok(None);
         }
         let name = names::replaced(set);
-        Ok(self.hosted.read_secret(&observed.origin.namespace, &name).await?.map(|_| {
+        Ok(self.hosted.read_secret(&observed.metadata.namespace, &name).await?.map(|_| {
             format!(
                 "StatefulSet {set} cannot be replaced, because Secret {name} has a name that the manager \
                  needs; delete that Secret"

@@ -5,7 +5,7 @@ use reconcile::{Cache, Served};
 
 use super::Reader;
 use crate::cluster::model::facts::Object;
-use crate::cluster::model::labels::Origin;
+use crate::cluster::model::labels::ClusterMetadata;
 use crate::cluster::model::observed::{ForeignObject, Observed};
 use crate::cluster::objects::inventory::{Item, Kind};
 use crate::cluster::objects::routes::{self, Route, desired_routes};
@@ -50,7 +50,7 @@ impl Reader<'_> {
     ) -> anyhow::Result<()> {
         let kind = &cache.resource().kind;
         if let Some(entry) = self.reconcile.get_here(cache, name).await? {
-            observed.foreign.extend(foreign_object(&Object::of(&entry), &observed.origin, kind));
+            observed.foreign.extend(foreign_object(&Object::of(&entry), &observed.metadata, kind));
             return Ok(());
         }
         // The watch does not select it: it does not exist, or somebody else has created it.
@@ -64,7 +64,7 @@ impl Reader<'_> {
         let labels = found.labels();
         let ours = labels.get("app").is_some_and(|app| app == "k0smotron")
             && labels.get("cluster") == Some(&self.reconcile.key.name);
-        let belongs = found.owner_references().iter().any(|owner| observed.origin.is(&owner.uid));
+        let belongs = found.owner_references().iter().any(|owner| observed.metadata.is(&owner.uid));
         if !ours && !belongs {
             let controller = found.owner_references().iter().find(|owner| owner.controller == Some(true));
             let owner = controller.map(|owner| format!("{} {}", owner.kind, owner.name));
@@ -75,8 +75,8 @@ impl Reader<'_> {
 }
 
 /// The object, if it is somebody else's.
-fn foreign_object<F>(object: &Object<F>, origin: &Origin, kind: &str) -> Option<ForeignObject> {
-    (!origin.ownership(object).is_writable()).then(|| ForeignObject {
+fn foreign_object<F>(object: &Object<F>, metadata: &ClusterMetadata, kind: &str) -> Option<ForeignObject> {
+    (!metadata.ownership(object).is_writable()).then(|| ForeignObject {
         object: format!("{kind} {}", object.name),
         owner: object.controller.as_ref().and(object.controller_name.clone()),
     })
@@ -85,7 +85,9 @@ fn foreign_object<F>(object: &Object<F>, origin: &Origin, kind: &str) -> Option<
 /// Takes StatefulSets of others out of the observation, so that nothing is derived from them.
 pub(super) fn set_aside(observed: &mut Observed) {
     for set in [&mut observed.control_plane, &mut observed.etcd] {
-        let taken = set.take_if(|set| !observed.origin.ownership(set).is_writable());
-        observed.foreign.extend(taken.and_then(|set| foreign_object(&set, &observed.origin, "StatefulSet")));
+        let taken = set.take_if(|set| !observed.metadata.ownership(set).is_writable());
+        observed
+            .foreign
+            .extend(taken.and_then(|set| foreign_object(&set, &observed.metadata, "StatefulSet")));
     }
 }

@@ -20,15 +20,15 @@ impl Reader<'_> {
     /// the same ones, so names and owners decide.
     pub(super) async fn read_by_go_labels(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let Self { hosted, reconcile } = *self;
-        observed.origin.go = recognition::inherited(observed);
+        observed.metadata.go = recognition::inherited(observed);
         // PVCs outlive the StatefulSets whose selectors lead to them.
-        let uid = &*observed.origin.uid;
+        let uid = &*observed.metadata.uid;
         let by_uid = |claim: &Entry<ClaimFact>| Vec::from_iter(claim.label(CLUSTER_UID).map(str::to_owned));
         let cached = || hosted.claims.find_in(&reconcile.key.namespace, by_uid, &[uid]);
         let is_new = |claim: &str| observed.claims.iter().all(|known| known.name != claim);
         let has_more = || cached().iter().any(|it| is_new(it.name()));
         if (observed.deleting && has_more())
-            || ["app", "cluster"].iter().any(|key| observed.origin.labels.contains_key(*key))
+            || ["app", "cluster"].iter().any(|key| observed.metadata.labels.contains_key(*key))
         {
             let claims = all(match reconcile.reads {
                 Reads::Cached => cached(),
@@ -36,13 +36,13 @@ impl Reader<'_> {
             });
             add(&mut observed.claims, claims, |_| true);
         }
-        if observed.origin.go.is_none() {
+        if observed.metadata.go.is_none() {
             return Ok(());
         }
         let (name, names) = (&reconcile.key.name, observed.names());
         let sets = [
-            (names.control_plane(), observed.origin.control_plane_selector(), &mut observed.pods),
-            (names.etcd(), observed.origin.etcd_selector(), &mut observed.etcd_pods),
+            (names.control_plane(), observed.metadata.control_plane_selector(), &mut observed.pods),
+            (names.etcd(), observed.metadata.etcd_selector(), &mut observed.etcd_pods),
         ];
         for (set, selector, pods) in sets {
             let labels = ["app", "cluster"].map(|key| (key, selector.get(key).map_or("", String::as_str)));
@@ -80,10 +80,10 @@ impl Reader<'_> {
     /// The cache keeps no content of the ConfigMap from which Go's pods start.
     async fn read_go_config(&self, observed: &mut Observed) -> anyhow::Result<()> {
         if go_template::has_go_pods(observed) {
-            let what = ObjectId::of::<ConfigMap>(&observed.origin.namespace, &observed.names().config());
+            let what = ObjectId::of::<ConfigMap>(&observed.metadata.namespace, &observed.names().config());
             let map = self.hosted.read(&what).await?.map_or_default(|it| it.data);
             observed.other_database =
-                takeover::hosted::other_database(&observed.spec, &observed.origin.name, &map["data"]);
+                takeover::hosted::other_database(&observed.spec, &observed.metadata.name, &map["data"]);
         }
         Ok(())
     }
@@ -93,14 +93,14 @@ impl Reader<'_> {
         let Some(root) = root_owner(observed).filter(|_| self.hosted.remote.is_some()).cloned() else {
             return Ok(());
         };
-        let (namespace, name) = (&observed.origin.namespace, &observed.origin.name);
+        let (namespace, name) = (&observed.metadata.namespace, &observed.metadata.name);
         let value = |secret: Option<Secret>, key: &str| Some(secret?.data?.remove(key)?.0);
         let management = self.hosted.management.context.client();
         let here =
             reconcile::read_secret(management, namespace, &observed.names().secret("kubeconfig")).await?;
         // A copy from a backup has the same kubeconfig, but does not own it.
         let is_original =
-            here.iter().flat_map(ResourceExt::owner_references).any(|it| it.uid == observed.origin.uid);
+            here.iter().flat_map(ResourceExt::owner_references).any(|it| it.uid == observed.metadata.uid);
         let here = value(here, SECRET_KEY_VALUE).and_then(|it| pki::Kubeconfig::parse(&it).ok());
         let ca_secret = observed.spec.certificate_secret(name, CertificateType::Ca);
         let there = self.hosted.read_secret(namespace, &ca_secret).await?;
@@ -108,11 +108,11 @@ impl Reader<'_> {
         let trusted = here.and_then(|it| digest(&it.ca));
         observed.shared_ca =
             value(there, "tls.crt").filter(|ca| trusted.is_some() && digest(ca) == trusted).map(ByteString);
-        let is_named = observed.origin.annotations.get(TAKE_OVER) == Some(&root.uid);
+        let is_named = observed.metadata.annotations.get(TAKE_OVER) == Some(&root.uid);
         if !root.labels.contains_key(CLUSTER_UID)
             && ((is_original && observed.shared_ca.is_some()) || is_named)
         {
-            observed.origin.root_owner = Some(root.uid);
+            observed.metadata.root_owner = Some(root.uid);
         }
         Ok(())
     }

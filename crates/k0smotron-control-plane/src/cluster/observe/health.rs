@@ -40,9 +40,10 @@ impl Reader<'_> {
             })
         };
         let is_dynamic = k0s::dynamic_config_enabled(&desired.flags);
-        let is_desired = observed.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+        let is_desired =
+            observed.metadata.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
         let endpoint = observed.status.endpoint.as_ref().filter(|_| is_desired);
-        let host = format!("{service}.{}.svc", observed.origin.namespace);
+        let host = format!("{service}.{}.svc", observed.metadata.namespace);
         let is_rolling_out =
             observed.pods.windows(2).any(|pair| pair[0].fact.revision != pair[1].fact.revision);
         Some(Subject {
@@ -54,7 +55,7 @@ impl Reader<'_> {
             has_konnectivity: !k0s::is_disabled(&desired.flags, "konnectivity-server"),
             guards_metrics_api: !k0s::is_disabled(&desired.flags, "metrics-server"),
             expects_nodes: has_control_plane(&reconcile.object)
-                || !requests_for(hosted, &observed.origin.uid).is_empty(),
+                || !requests_for(hosted, &observed.metadata.uid).is_empty(),
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
             is_cut_off: false,
             pods: Some(hosted.context.client().clone()),

@@ -72,8 +72,8 @@ impl Hosted {
         observed: &Observed,
         desired: &Desired<'_>,
     ) -> anyhow::Result<Option<Identity>> {
-        let namespace = &desired.origin.namespace;
-        let key = Key::new(namespace, &desired.origin.name);
+        let namespace = &desired.metadata.namespace;
+        let key = Key::new(namespace, &desired.metadata.name);
         let (own, ca) =
             (EtcdCertificate::Operator.secret(desired), desired.certificate_secret(CertificateType::Etcd));
         let versions = [&own, &ca].map(|name| Some(observed.secret(name)?.version.clone()));

@@ -39,7 +39,7 @@ impl Reader<'_> {
 
     async fn ask_namespace(&self, observed: &Observed) -> anyhow::Result<(Option<PodUser>, bool, Timestamp)> {
         let namespaces = Api::<Namespace>::all(self.hosted.context.client().clone());
-        let found = if_allowed(namespaces.get_metadata_opt(&observed.origin.namespace).await);
+        let found = if_allowed(namespaces.get_metadata_opt(&observed.metadata.namespace).await);
         let Some(namespace) = found.context("cannot read the namespace")? else {
             return Ok((None, false, observed.now));
         };

@@ -28,7 +28,7 @@ impl Reader<'_> {
 
     async fn recorded_set(&self, observed: &Observed, set: &str) -> anyhow::Result<Option<Object<SetFact>>> {
         let Some(record) = replacement::record_of(observed, set) else { return Ok(None) };
-        let secret = self.hosted.read_secret(&observed.origin.namespace, &record.name).await?;
+        let secret = self.hosted.read_secret(&observed.metadata.namespace, &record.name).await?;
         Ok(secret.and_then(|secret| replacement::read(observed, set, secret)))
     }
 
@@ -41,9 +41,9 @@ impl Reader<'_> {
                 self.hosted.config_maps.get_live(&Key::new(namespace, observed.names().root_owner())).await?;
             observed.config_maps.extend(found.as_deref().map(Object::of));
         }
-        observed.origin.root_owner = own_root_owner(observed);
+        observed.metadata.root_owner = own_root_owner(observed);
         self.share_hosting_cluster(observed);
-        if observed.origin.root_owner.is_some() && observed.status.endpoint.is_none() {
+        if observed.metadata.root_owner.is_some() && observed.status.endpoint.is_none() {
             handover::inherit(observed);
         }
         // Without the right to read the namespace it is taken to exist, since a Role can only be in one that does.
@@ -58,12 +58,12 @@ impl Reader<'_> {
 
     /// A Snapshot has the data and the CAs, so a Cluster gets none of a control plane that it has not claimed (S-12).
     fn share_hosting_cluster(&self, observed: &Observed) {
-        let is_claimed = root_owner(observed).is_some_and(|root| observed.origin.has_labelled(root));
+        let is_claimed = root_owner(observed).is_some_and(|root| observed.metadata.has_labelled(root));
         let has_jobs = observed.data_record().is_some() || inventory::needs_data_record(&observed.spec);
         let place = (is_claimed && has_jobs).then(|| HostingPlace {
-            cluster_uid: observed.origin.uid.clone(),
+            cluster_uid: observed.metadata.uid.clone(),
             context: self.hosted.context.clone(),
-            root_owner: observed.origin.owner(&observed.names().data_record()),
+            root_owner: observed.metadata.owner(&observed.names().data_record()),
         });
         self.hosted.management.workloads.hosting_places().set(&self.reconcile.key, place);
     }

@@ -110,7 +110,7 @@ impl Reader<'_> {
         let snapshots = self.hosted.snapshots();
         let Some(why) = snapshots.missing_right_to_watch().await else {
             request::target(observed)?;
-            return snapshots.missing_right_to_restore(&observed.origin.namespace).await;
+            return snapshots.missing_right_to_restore(&observed.metadata.namespace).await;
         };
         observed.recovery.jobs_are_forbidden = true;
         if let Some(condition) = &mut observed.recovery.backup_ready {
@@ -121,7 +121,7 @@ impl Reader<'_> {
 
     async fn read_jobs(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (snapshots, key) = (self.hosted.snapshots(), &self.reconcile.key);
-        let owner = observed.origin.root_owner.as_ref().unwrap_or(&observed.origin.uid);
+        let owner = observed.metadata.root_owner.as_ref().unwrap_or(&observed.metadata.uid);
         let (known, mut failed) = (self.remember(|memory| memory.failed_jobs.clone()), BTreeMap::new());
         for name in snapshots.job_names(&key.namespace, owner) {
             let Some(job) = snapshots.job(self.reconcile, &name).await? else { continue };
@@ -146,7 +146,7 @@ impl Reader<'_> {
         let is_critical = observed
             .data_record()
             .is_none_or(|record| record.phase == DataPhase::Stopped && self.reconcile.reads == Reads::Live);
-        if let Some(name) = observed.origin.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
+        if let Some(name) = observed.metadata.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
             let cluster =
                 Api::<cluster_api::Cluster>::namespaced(client.clone(), namespace).get_opt(name).await?;
             observed.recovery.is_paused = cluster.is_some_and(|it| it.spec.paused == Some(true));

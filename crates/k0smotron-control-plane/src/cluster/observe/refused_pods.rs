@@ -41,7 +41,10 @@ impl Reader<'_> {
         let check = accepted::is_changing(observed).then(|| Situation::of(observed).ok()?.image_check)??;
         let pods: Vec<_> =
             (check.state == State::Due).then_some(&check.variants)?.iter().map(|it| json!(it)).collect();
-        Some(reconcile::first_admitted(self.hosted.context.client(), &observed.origin.namespace, &pods).await)
+        Some(
+            reconcile::first_admitted(self.hosted.context.client(), &observed.metadata.namespace, &pods)
+                .await,
+        )
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.

@@ -45,7 +45,7 @@ impl Reader<'_> {
         let names = Names::new(name);
         let generated =
             [names.ingress(), names.tls_route(Port::Api.name()), names.tls_route(Port::Konnectivity.name())];
-        routes.objects.retain(|route| generated.contains(&route.name) && observed.origin.controls(route));
+        routes.objects.retain(|route| generated.contains(&route.name) && observed.metadata.controls(route));
         routes.obstacle =
             missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
         let mut hosts = observed.spec.routing().into_iter().flat_map(|routing| routing.hosts());

@@ -12,8 +12,8 @@ impl Reader<'_> {
     /// Comes before the others, because it decides whether the spec is valid.
     pub(super) async fn read_key_secret(&self, observed: &mut Observed) -> anyhow::Result<()> {
         if rotation::applies(observed) && observed.key_secret().is_none() {
-            let name = encryption::secret_name(&observed.origin.name);
-            let found = self.hosted.read_secret(&observed.origin.namespace, &name).await?;
+            let name = encryption::secret_name(&observed.metadata.name);
+            let found = self.hosted.read_secret(&observed.metadata.namespace, &name).await?;
             observed.secrets.extend(found.map(|it| Object::uncached(&it, (&it).into())));
         }
         Ok(())
@@ -36,9 +36,9 @@ impl Reader<'_> {
             Part::Ca if observed.spec.restore.is_some() => true,
             Part::Ca | Part::EtcdCertificate | Part::NatsCertificate => may_exist,
             // It does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
-            Part::Kubeconfig => (is_ready && (was_ready || is_taken)) || observed.origin.go.is_some(),
+            Part::Kubeconfig => (is_ready && (was_ready || is_taken)) || observed.metadata.go.is_some(),
             Part::ConfigRevision | Part::AcceptedSpec => false,
-            Part::WorkerProxy if observed.origin.go.is_some() => true,
+            Part::WorkerProxy if observed.metadata.go.is_some() => true,
             _ => item.kind == Kind::Secret && is_taken,
         });
         let needed: Vec<_> = needed.map(|item| item.name.clone()).collect();

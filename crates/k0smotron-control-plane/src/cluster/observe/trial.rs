@@ -28,8 +28,8 @@ const RETRY: SignedDuration = SignedDuration::from_mins(5);
 const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 
 fn revision(observed: &Observed) -> Revision {
-    let mut annotations = observed.origin.service_annotations();
-    annotations.extend(former_service_annotations(&observed.origin.annotations));
+    let mut annotations = observed.metadata.service_annotations();
+    annotations.extend(former_service_annotations(&observed.metadata.annotations));
     (observed.generation, annotations)
 }
 
@@ -76,7 +76,7 @@ impl Reader<'_> {
         let Some(live) = observed.sets().find(|set| Some(&set.name) == object.metadata.name.as_ref()) else {
             return Ok(None);
         };
-        let (namespace, live) = (&observed.origin.namespace, live.fact.template());
+        let (namespace, live) = (&observed.metadata.namespace, live.fact.template());
         let [new, known] =
             [&object.data["spec"]["template"], &live].map(|pod| names(&pod["spec"]["imagePullSecrets"]));
         for name in new.difference(&known) {
@@ -105,11 +105,11 @@ impl Hosted {
         status: &Status,
         sources: Option<String>,
     ) -> Trial {
-        let origin = &observed.origin;
+        let metadata = &observed.metadata;
         let port = workload::taken_node_port(&status.message);
         let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
         let error = if let Some(port) = port {
-            let holder = workload::node_port_holder(self.context.client(), &origin.namespace, port).await;
+            let holder = workload::node_port_holder(self.context.client(), &metadata.namespace, port).await;
             let message = format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
             ValidationError::new("spec.service", "", message)
         } else {
@@ -133,7 +133,7 @@ impl Hosted {
     ) -> Trial {
         let until = observed.now.checked_add(delay).unwrap_or(observed.now);
         let trial = Trial { of: revision(observed), refusal, until };
-        let key = Key::new(&*observed.origin.namespace, &*observed.origin.name);
+        let key = Key::new(&*observed.metadata.namespace, &*observed.metadata.name);
         self.remember(&key, |memory| memory.trial = Some(trial.clone()));
         trial
     }

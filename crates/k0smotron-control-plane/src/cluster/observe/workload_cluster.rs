@@ -25,7 +25,8 @@ impl Reader<'_> {
             version: observed.status.version.as_deref(),
             ..Running::default()
         };
-        let Ok(desired) = Desired::of(observed.origin.clone(), &observed.spec, &running, &observed.operator)
+        let Ok(desired) =
+            Desired::of(observed.metadata.clone(), &observed.spec, &running, &observed.operator)
         else {
             return Ok(());
         };

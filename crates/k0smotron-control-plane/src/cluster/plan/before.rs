@@ -40,7 +40,7 @@ fn keep_all(observed: &Observed) -> impl Iterator<Item = Effect<Action>> {
         it.trigger().is_some() && it.failure().is_none() && !it.annotations().contains_key(KEEP)
     };
     observed.recovery.before.snapshots.iter().filter(may_expire).map(|it| {
-        let what = ObjectId::of::<Snapshot>(&observed.origin.namespace, &it.name_any());
+        let what = ObjectId::of::<Snapshot>(&observed.metadata.namespace, &it.name_any());
         annotate(what, &it.uid().unwrap_or_default(), &json!({KEEP: "true"}))
     })
 }

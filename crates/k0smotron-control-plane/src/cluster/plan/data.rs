@@ -29,7 +29,7 @@ pub(super) fn mark(plan: &mut ClusterPlan, Situation { observed, desired, .. }: 
         desired.volumes.iter().any(|it| it.path.starts_with(SQLITE_DATA) && it.volume["emptyDir"].is_null());
     if desired.loses_data_with_its_pod()
         && !has_own_volume
-        && observed.origin.served().is_some_and(|served| served.pod != pod)
+        && observed.metadata.served().is_some_and(|served| served.pod != pod)
     {
         let message = "the cluster has restarted with an empty database, because its data was on the emptyDir of the \
              previous pod";
@@ -62,7 +62,7 @@ pub(super) fn start_empty(
     let without_volume = claims::with_data(observed).filter(|claim| claim.fact.phase == "Lost");
     plan.effects.extend(without_volume.map(|it| disrupt::delete_claim(permit, observed, it)));
     // With another id, retention leaves the Snapshots of the lost data alone.
-    let id = k0s::digest(&json!([observed.origin.uid, observed.origin.annotations.get(SERVED_AS)]));
+    let id = k0s::digest(&json!([observed.metadata.uid, observed.metadata.annotations.get(SERVED_AS)]));
     plan.effects.extend(
         observed
             .data_record()
@@ -94,7 +94,7 @@ pub(super) fn correct_volumes(
 }
 
 fn annotate(observed: &Observed, pod: &str) -> Effect<Action> {
-    annotate_cluster(observed, &json!({SERVED_AS: observed.origin.served_by(pod), START_EMPTY: null}))
+    annotate_cluster(observed, &json!({SERVED_AS: observed.metadata.served_by(pod), START_EMPTY: null}))
 }
 
 /// Live reads must confirm it, because a deletion with `--cascade=orphan` removes owners too.
@@ -111,8 +111,8 @@ pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
 /// Records the type of the data volume, for older managers and for the time when none runs.
 pub(super) fn record_volume(Situation { observed, .. }: &Situation<'_>) -> Option<Effect<Action>> {
     Some(Effect::Patch {
-        what: ObjectId::of::<HostedCluster>(&observed.origin.namespace, &observed.origin.name),
-        guard: Guard::Uid(observed.origin.uid.clone()),
+        what: ObjectId::of::<HostedCluster>(&observed.metadata.namespace, &observed.metadata.name),
+        guard: Guard::Uid(observed.metadata.uid.clone()),
         patch: json!({"metadata": data_volume::to_record(observed)?}),
     })
 }

@@ -21,7 +21,7 @@ use crate::cluster::rules::storage::volumes;
 use crate::cluster::situation::Situation;
 
 fn delete<K: Resource<DynamicType = ()>>(observed: &Observed, name: &str, uid: &str) -> Effect<Action> {
-    Effect::Delete { what: ObjectId::of::<K>(&observed.origin.namespace, name), uid: uid.to_owned() }
+    Effect::Delete { what: ObjectId::of::<K>(&observed.metadata.namespace, name), uid: uid.to_owned() }
 }
 
 pub fn restart(_: Permit, observed: &Observed, pod: &PodRestart) -> Effect<Action> {
@@ -50,7 +50,7 @@ pub fn delete_set(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effe
 
 /// Scales a StatefulSet to zero without declaring it.
 pub fn stop(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Action> {
-    let what = ObjectId::of::<StatefulSet>(&observed.origin.namespace, &set.name);
+    let what = ObjectId::of::<StatefulSet>(&observed.metadata.namespace, &set.name);
     Effect::Patch { what, guard: Guard::Uid(set.uid.clone()), patch: json!({"spec": {"replicas": 0}}) }
 }
 
@@ -70,7 +70,7 @@ pub fn declare_set(
     }
     let mut object = volumes::stateful_set(observed, desired, part, replicas.max(least), template);
     // `persist` deletes this one while the reconcile waits for the API. Without a uid, the apply would bring the emptyDir back.
-    if observed.origin.labels.contains_key(KEEPS_POD) {
+    if observed.metadata.labels.contains_key(KEEPS_POD) {
         object.metadata.uid = live.map(|set| set.uid.clone());
     }
     Some(Effect::apply(object))

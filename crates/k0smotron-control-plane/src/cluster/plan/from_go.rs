@@ -109,9 +109,9 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
     let mut effects = vec![Effect::AddFinalizer];
     effects.extend(adopt_kubeconfig(observed));
     if let Some(root) =
-        root_owner(observed).filter(|it| observed.origin.is(&it.uid) && !observed.origin.has_labelled(it))
+        root_owner(observed).filter(|it| observed.metadata.is(&it.uid) && !observed.metadata.has_labelled(it))
     {
-        let labels = observed.origin.labels(Component::ControlPlane);
+        let labels = observed.metadata.labels(Component::ControlPlane);
         effects.push(patch(observed, Kind::ConfigMap, root, json!({"metadata": {"labels": labels}})));
     }
     // Without the label they would count as empty substitutes (H-73).
@@ -135,7 +135,7 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
             annotations[DATA_SOURCE] = hibernation::data_source(observed).into();
             Component::ControlPlane
         };
-        let metadata = json!({"labels": observed.origin.labels(component), "annotations": annotations});
+        let metadata = json!({"labels": observed.metadata.labels(component), "annotations": annotations});
         let before = json!({"labels": set.labels, "annotations": observed.forgotten.get(&set.name)});
         let mut after = before.clone();
         json_patch::merge(&mut after, &metadata);
@@ -156,15 +156,15 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
 /// Gives Go's Secret the label by which Secrets are watched, the CA of a hosting cluster, and an owner if a restore from a
 /// backup has left it without one.
 fn adopt_kubeconfig(observed: &Observed) -> Option<Effect<Action>> {
-    let origin = &observed.origin;
+    let metadata = &observed.metadata;
     let secret = observed.secret(&observed.names().secret("kubeconfig"))?;
     let is_generated = secret.labels.get("component").is_some_and(|it| it == "cluster");
     let mut body = Value::Null;
     if is_generated && secret.owners.is_empty() {
-        body["metadata"]["ownerReferences"] = json!([origin.owner(&secret.name)]);
+        body["metadata"]["ownerReferences"] = json!([metadata.owner(&secret.name)]);
     }
     if is_generated && !secret.labels.contains_key(LABEL_CLUSTER_NAME) {
-        body["metadata"]["labels"][LABEL_CLUSTER_NAME] = json!(origin.name);
+        body["metadata"]["labels"][LABEL_CLUSTER_NAME] = json!(metadata.name);
     }
     if observed.shared_ca.is_some() && secret.fact.digests.get(KUBECONFIG_CA_KEY).is_none() {
         body["data"][KUBECONFIG_CA_KEY] = json!(observed.shared_ca);
@@ -211,7 +211,7 @@ pub(super) fn prepare(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 /// Removes what a conversion has left, and warns of what needs one.
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     let observed = situation.observed;
-    if observed.origin.go.is_none() {
+    if observed.metadata.go.is_none() {
         return;
     }
     if observed.status.template.is_none() {
@@ -239,6 +239,6 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
 }
 
 fn patch<F>(observed: &Observed, kind: Kind, object: &Object<F>, patch: Value) -> Effect<Action> {
-    let what = kind.id(&observed.origin.namespace, &object.name);
+    let what = kind.id(&observed.metadata.namespace, &object.name);
     Effect::Patch { what, guard: Guard::Version(object.version.clone()), patch }
 }

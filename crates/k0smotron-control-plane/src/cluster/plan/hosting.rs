@@ -53,15 +53,15 @@ pub(super) fn plan(observed: &Observed) -> Option<ClusterPlan> {
 
 /// Keeps current what a successor reads in the root owner.
 pub(super) fn record_handover(observed: &Observed) -> Option<Effect<Action>> {
-    let (uid, text) = (observed.origin.root_owner.clone()?, handover::text(observed)?);
-    let what = ObjectId::of::<ConfigMap>(&observed.origin.namespace, &name(observed));
+    let (uid, text) = (observed.metadata.root_owner.clone()?, handover::text(observed)?);
+    let what = ObjectId::of::<ConfigMap>(&observed.metadata.namespace, &name(observed));
     (root_owner(observed)?.annotation(handover::ANNOTATION) != Some(&text))
         .then(|| annotate(what, &uid, &json!({handover::ANNOTATION: text})))
 }
 
 /// The last step of a deletion there. Garbage collection deletes what the root owner owns.
 pub(super) fn remove_root_owner(observed: &Observed) -> Option<Effect<Action>> {
-    Some(remove::<ConfigMap>(observed, &name(observed), observed.origin.root_owner.as_ref()?))
+    Some(remove::<ConfigMap>(observed, &name(observed), observed.metadata.root_owner.as_ref()?))
 }
 
 fn name(observed: &Observed) -> String {
@@ -72,8 +72,8 @@ fn deletion(observed: &Observed) -> Option<ClusterPlan> {
     if !observed.has_finalizer || observed.orphans() {
         return None;
     }
-    let annotations = &observed.origin.annotations;
-    let is_of_another = root_owner(observed).is_some() && observed.origin.root_owner.is_none();
+    let annotations = &observed.metadata.annotations;
+    let is_of_another = root_owner(observed).is_some() && observed.metadata.root_owner.is_none();
     if is_of_another || annotations.contains_key(ANNOTATION_DELETE_FOR_MOVE) {
         return Some(delete(observed, &Deletion::Orphan));
     }
@@ -133,16 +133,16 @@ fn refusal(observed: &Observed) -> Option<ClusterPlan> {
              {SERVED_AS}"
         );
         let had_one =
-            observed.origin.annotations.contains_key(HOSTED_AS) || observed.status.version.is_some();
+            observed.metadata.annotations.contains_key(HOSTED_AS) || observed.status.version.is_some();
         return had_one.then(|| report(observed, reconciled::ROOT_OWNER_LOST, &message));
     };
     // The Go implementation sets no label, and may use the same hosting cluster from another management cluster.
     let holder = root.labels.get(CLUSTER_UID).unwrap_or(&root.uid);
-    if *holder == observed.origin.uid {
+    if *holder == observed.metadata.uid {
         return None;
     }
-    let message = if observed.origin.root_owner.is_some()
-        || observed.origin.annotations.get(TAKE_OVER) == Some(holder)
+    let message = if observed.metadata.root_owner.is_some()
+        || observed.metadata.annotations.get(TAKE_OVER) == Some(holder)
     {
         let storage = handover::other_storage(observed)?;
         format!(
@@ -166,12 +166,12 @@ fn refusal(observed: &Observed) -> Option<ClusterPlan> {
 }
 
 fn claim(observed: &Observed) -> Option<ClusterPlan> {
-    let (origin, root) = (&observed.origin, root_owner(observed));
-    let is_claimed = root.is_some_and(|root| origin.has_labelled(root));
+    let (metadata, root) = (&observed.metadata, root_owner(observed));
+    let is_claimed = root.is_some_and(|root| metadata.has_labelled(root));
     if is_claimed
-        && (origin.annotations.get(HOSTED_AS) == Some(&origin.uid)
+        && (metadata.annotations.get(HOSTED_AS) == Some(&metadata.uid)
             || go_template::is_in_control_plane(observed))
-        && !origin.annotations.contains_key(TAKE_OVER)
+        && !metadata.annotations.contains_key(TAKE_OVER)
     {
         return None;
     }
@@ -192,7 +192,8 @@ fn claim(observed: &Observed) -> Option<ClusterPlan> {
     if observed.hosting == Hosting::WithoutNamespace {
         plan.effects.push(Effect::create(namespace(observed)));
     }
-    let mut object = origin.object(("v1", "ConfigMap"), &name(observed), Component::ControlPlane, json!({}));
+    let mut object =
+        metadata.object(("v1", "ConfigMap"), &name(observed), Component::ControlPlane, json!({}));
     object.metadata.owner_references = None;
     if let Some(root) = root {
         (object.metadata.uid, object.metadata.resource_version) =
@@ -202,7 +203,7 @@ fn claim(observed: &Observed) -> Option<ClusterPlan> {
         plan.events.push(events::created());
     }
     plan.effects.push(Effect::apply(object));
-    let hosted_as = (!go_template::is_in_control_plane(observed)).then_some(&origin.uid);
+    let hosted_as = (!go_template::is_in_control_plane(observed)).then_some(&metadata.uid);
     // Two Clusters that name each other would take the control plane in turns.
     plan.effects.push(annotate_cluster(observed, &json!({HOSTED_AS: hosted_as, TAKE_OVER: null})));
     Some(plan)
@@ -210,7 +211,7 @@ fn claim(observed: &Observed) -> Option<ClusterPlan> {
 
 /// Whoever only has a grant for the kubeconfig must not get privileged pods by it (H-60).
 fn namespace(observed: &Observed) -> DynamicObject {
-    let name = &observed.origin.namespace;
+    let name = &observed.metadata.namespace;
     let mut namespace = DynamicObject::new(name, &ApiResource::erase::<Namespace>(&())).data(json!({}));
     if observed.spec.hosting_kubeconfig().is_some_and(|secret| secret.namespace != *name) {
         namespace.metadata.labels =

@@ -43,7 +43,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
             if matches!(change, Change::Create(..) | Change::Add(_))
                 && observed.storage().location() == Location::External
             {
-                let name = encryption::secret_name(&observed.origin.name);
+                let name = encryption::secret_name(&observed.metadata.name);
                 let message = format!(
                     "back up Secret {name}: the database needs its new key, which no earlier backup has"
                 );
@@ -64,7 +64,7 @@ fn mark(observed: &Observed) -> Option<Effect<Action>> {
         .keyring()
         .and(observed.key_secret())
         .filter(|it| it.annotation(encryption::KEEP).is_none())?;
-    Some(encryption::keep(&observed.origin.namespace, &observed.origin.name, &secret.uid))
+    Some(encryption::keep(&observed.metadata.namespace, &observed.metadata.name, &secret.uid))
 }
 
 /// Brings the copy of the CAs up to date.
@@ -77,7 +77,7 @@ pub(super) fn keep_cas(observed: &Observed) -> Option<Effect<Action>> {
         let copy = kept_cas::lacking_an_owner(observed)?;
         let owners: Vec<_> = kept_cas::owners(observed).map(secrets::as_owner).collect();
         return Some(Effect::Patch {
-            what: ObjectId::of::<Secret>(&observed.origin.namespace, &copy.name),
+            what: ObjectId::of::<Secret>(&observed.metadata.namespace, &copy.name),
             guard: Guard::Uid(copy.uid.clone()),
             patch: json!({"metadata": {"ownerReferences": owners}}),
         });

@@ -32,12 +32,12 @@ use crate::cluster::situation::{Situation, former_routes};
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.desired))];
     if let Some(repository) = &situation.desired.image_to_record {
-        let tuned = situation.desired.origin.annotations.get(TUNED);
+        let tuned = situation.desired.metadata.annotations.get(TUNED);
         effects
             .push(annotate_cluster(situation.observed, &json!({UNPACKED_IMAGE: repository, TUNED: tuned})));
     }
-    let user = situation.desired.origin.annotations.get(POD_USER);
-    if user != situation.observed.origin.annotations.get(POD_USER) {
+    let user = situation.desired.metadata.annotations.get(POD_USER);
+    if user != situation.observed.metadata.annotations.get(POD_USER) {
         effects.push(annotate_cluster(situation.observed, &json!({POD_USER: user})));
     }
     effects.extend(super::data::record_volume(situation));
@@ -95,7 +95,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(marks::updates(observed, desired));
     for growth in &situation.growths {
         plan.independent.extend(growth.to_request().into_iter().map(|claim| Effect::Patch {
-            what: ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name),
+            what: ObjectId::of::<PersistentVolumeClaim>(&observed.metadata.namespace, &claim.name),
             guard: Guard::Uid(claim.uid.clone()),
             patch: growth.request(),
         }));
@@ -145,7 +145,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::EtcdPeers | Part::EtcdClients => {
             Some(Effect::apply(survivor::isolate(build()?, observed.quorum_recovery())))
         }
-        Part::Telemetry if observed.origin.served().is_some() && is_guarded() => {
+        Part::Telemetry if observed.metadata.served().is_some() && is_guarded() => {
             let mut map = build()?;
             map.data["data"][script::HAS_DATA] = json!("true");
             Some(Effect::apply(map))
@@ -215,7 +215,7 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
 
 /// Labels a PVC with the uid and the labels of the cluster.
 pub(super) fn label(observed: &Observed, claim: &Object<ClaimFact>) -> Effect<Action> {
-    let what = ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name);
+    let what = ObjectId::of::<PersistentVolumeClaim>(&observed.metadata.namespace, &claim.name);
     let mut object = part_of(&what, &claim.uid, json!({}));
     object.metadata.labels = Some(claims::labels(observed));
     Effect::apply(object)

@@ -30,7 +30,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
                 || observed.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
         let ours = |&secret: &&Object<SecretFact>| {
-            observed.origin.ownership(secret).is_own() && inventory::is_config_revision(secret)
+            observed.metadata.ownership(secret).is_own() && inventory::is_config_revision(secret)
         };
         let unused =
             observed.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));
@@ -45,7 +45,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     effects.extend(records.map(|record| remove::<Secret>(observed, &record.name, &record.uid)));
     let serves = situation.endpoint().is_some() && rolled_out && observed.ready() > 0;
     if serves && former_service_until(situation).is_some_and(|until| until <= observed.now) {
-        let former = former_services(situation).filter(|service| observed.origin.has_labelled(service));
+        let former = former_services(situation).filter(|service| observed.metadata.has_labelled(service));
         effects.extend(former.map(|service| remove::<Service>(observed, &service.name, &service.uid)));
     }
     effects
@@ -64,13 +64,13 @@ pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
             }
             _ => false,
         };
-        let is_own = |it: &&AnyObject| it.name == name && !it.deleting && observed.origin.controls(it);
+        let is_own = |it: &&AnyObject| it.name == name && !it.deleting && observed.metadata.controls(it);
         if is_due
             && !is_needed
             && let Some(object) = kind.observed(observed).into_iter().find(is_own)
         {
             effects.push(Effect::Delete {
-                what: kind.id(&observed.origin.namespace, &name),
+                what: kind.id(&observed.metadata.namespace, &name),
                 uid: object.uid.clone(),
             });
         }

@@ -31,7 +31,7 @@ fn is_forbidden(observed: &Observed, route: &Object<RouteFact>) -> bool {
 
 fn delete_routes(observed: &Observed, which: impl Fn(&Object<RouteFact>) -> bool) -> Vec<Effect<Action>> {
     let delete = |route: &Object<RouteFact>| {
-        let mut what = ObjectId::of::<Ingress>(&observed.origin.namespace, &route.name);
+        let mut what = ObjectId::of::<Ingress>(&observed.metadata.namespace, &route.name);
         if !route.fact.is_ingress {
             let (group, version) = observed.routes.tls_route_version.as_ref()?.split_once('/')?;
             let kind = GroupVersionKind::gvk(group, version, TLS_ROUTE.1);

@@ -35,7 +35,7 @@ pub(super) fn step(
     step: &DataStep,
     permit: Option<Permit>,
 ) {
-    let (origin, record) = (&observed.origin, observed.data_record());
+    let (metadata, record) = (&observed.metadata, observed.data_record());
     plan.disruptive = true;
     plan.effects.push(Effect::AddFinalizer);
     match step {
@@ -52,12 +52,12 @@ pub(super) fn step(
             }
         }
         DataStep::Annotate => {
-            let all = record.iter().flat_map(|it| it.annotations(origin)).collect();
+            let all = record.iter().flat_map(|it| it.annotations(metadata)).collect();
             plan.effects.push(annotate_cluster(observed, &all));
         }
         DataStep::TakeFinal(name) => {
             let request =
-                snapshot_access::request(&origin.namespace, name, &origin.name, api::snapshot::FINAL);
+                snapshot_access::request(&metadata.namespace, name, &metadata.name, api::snapshot::FINAL);
             plan.effects.push(Effect::create(request));
         }
         DataStep::DeleteClaims => {
@@ -82,7 +82,7 @@ pub(super) fn step(
             };
             plan.effects.extend(desired.runs_etcd().then(|| Effect::apply(etcd::members(desired, &only))));
             let filled =
-                claims::replaced_by_restore(observed, desired).filter(|claim| !origin.has_labelled(claim));
+                claims::replaced_by_restore(observed, desired).filter(|claim| !metadata.has_labelled(claim));
             plan.effects.extend(filled.map(|claim| super::objects::label(observed, claim)));
             plan.effects.extend(change(observed, next));
         }
@@ -90,7 +90,7 @@ pub(super) fn step(
         DataStep::GenerateCas => plan.effects.push(Effect::Act(Action::ReplaceCas)),
         DataStep::TrustCas(digest) => {
             for set in observed.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(digest)) {
-                let what = Kind::StatefulSet.id(&origin.namespace, &set.name);
+                let what = Kind::StatefulSet.id(&metadata.namespace, &set.name);
                 plan.effects.push(annotate(what, &set.uid, &json!({TRUSTED_CAS: digest})));
             }
             let message = "the cluster has new CAs; wake it, and replace its workers or join them again";
@@ -105,7 +105,7 @@ pub(super) fn record_cas(
 ) -> Option<Effect<Action>> {
     let set = observed.control_plane.as_ref()?;
     let digests = new_cas::digests_due(observed, desired, certificates)?;
-    let what = Kind::StatefulSet.id(&observed.origin.namespace, &set.name);
+    let what = Kind::StatefulSet.id(&observed.metadata.namespace, &set.name);
     Some(annotate(what, &set.uid, &json!({EACH_CA: digests})))
 }
 
@@ -114,7 +114,7 @@ pub(super) fn change(observed: &Observed, next: &DataRecord) -> Option<Effect<Ac
     let map = observed.data_map()?;
     let blocked = moving::blocker(observed, next).map(|_| BLOCKED);
     (observed.data_record() != Some(next) || map.fact.blocks_move != blocked.is_some()).then(|| Effect::Patch {
-        what: Kind::ConfigMap.id(&observed.origin.namespace, &map.name),
+        what: Kind::ConfigMap.id(&observed.metadata.namespace, &map.name),
         guard: Guard::Version(map.version.clone()),
         patch: json!({"metadata": {"annotations": {ANNOTATION_BLOCK_MOVE: blocked}}, "data": next.data()}),
     })
@@ -126,8 +126,8 @@ pub(super) fn first_record(observed: &Observed) -> Option<Effect<Action>> {
         return None;
     }
     let (name, body) =
-        (observed.names().data_record(), json!({"data": DataRecord::first(&observed.origin).data()}));
-    let mut map = observed.origin.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
+        (observed.names().data_record(), json!({"data": DataRecord::first(&observed.metadata).data()}));
+    let mut map = observed.metadata.object(("v1", "ConfigMap"), &name, Component::ControlPlane, body);
     map.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), BLOCKED.to_owned());
     if observed.lacks(&map) {
         reconcile::if_absent(&mut map);

@@ -14,35 +14,35 @@ use crate::cluster::objects::inventory::{AnyObject, Kind};
 use crate::cluster::rules::storage::kept_cas;
 
 pub(super) fn removals(observed: &Observed) -> Vec<Effect<Action>> {
-    let origin = &observed.origin;
-    let copied: Vec<_> = origin.labels.keys().filter(|key| is_tracking(key)).collect();
+    let metadata = &observed.metadata;
+    let copied: Vec<_> = metadata.labels.keys().filter(|key| is_tracking(key)).collect();
     let has_any =
         |object: &AnyObject| !object.deleting && copied.iter().any(|key| object.labels.contains_key(*key));
     // A Secret without its owner may be a CA that the user now keeps in Git. The copy for kept data never is.
     let kept_cas = kept_cas::copy(observed).map(|copy| &copy.uid);
     let is_ours = |kind: Kind, object: &AnyObject| {
-        origin.controls(object)
+        metadata.controls(object)
             || kept_cas == Some(&object.uid)
-            || (kind != Kind::Secret && origin.ownership(object).is_own())
+            || (kind != Kind::Secret && metadata.ownership(object).is_own())
     };
     let patch = |what: ObjectId, object: &AnyObject| {
         let asked = asked_for(observed, &what, object);
         let labels =
             copied.iter().copied().filter(|key| object.labels.contains_key(*key) && !asked.contains(*key));
         labels.clone().next()?;
-        let patch = removal(labels, origin.annotations.keys().filter(|key| !asked.contains(*key)))?;
+        let patch = removal(labels, metadata.annotations.keys().filter(|key| !asked.contains(*key)))?;
         Some(Effect::Patch { what, guard: Guard::Uid(object.uid.clone()), patch })
     };
     let mut effects = Vec::new();
     for kind in Kind::ALL {
         let marked = kind.observed(observed).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
-        effects.extend(marked.filter_map(|it| patch(kind.id(&origin.namespace, &it.name), it)));
+        effects.extend(marked.filter_map(|it| patch(kind.id(&metadata.namespace, &it.name), it)));
     }
     // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
     for it in
-        observed.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it))
+        observed.claims.iter().filter(|&it| metadata.go.is_some() && has_any(it) && metadata.has_labelled(it))
     {
-        effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
+        effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&metadata.namespace, &it.name), it));
     }
     effects
 }
@@ -50,12 +50,12 @@ pub(super) fn removals(observed: &Observed) -> Vec<Effect<Action>> {
 /// A monitor or a backup that selects by such a label would otherwise match nothing, without a word.
 pub(super) fn warning(observed: &Observed) -> Event {
     let keys: Vec<_> =
-        observed.origin.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
+        observed.metadata.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
     let message = format!(
         "a deployment tool could prune generated objects by the labels {}, so they lose them; select those objects by \
          cluster={},app=k0smotron instead",
         keys.join(", "),
-        observed.origin.name
+        observed.metadata.name
     );
     Event::warning(LABELS_REMOVED, message)
 }

@@ -10,7 +10,7 @@ use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expir
 
 use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{Object, SecretFact};
-use crate::cluster::model::labels::{CLUSTER_UID, Component, Origin};
+use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata, Component};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::{nats, worker_proxy};
 use crate::cluster::rules::from_go::{go_template, keys};
@@ -156,7 +156,7 @@ impl Certificates {
 
     /// Replicas of NATS that run would not trust a new certificate.
     pub(crate) fn check_nats(&mut self, observed: &Observed) {
-        let Some(name) = nats::secret_name(&observed.spec, &observed.origin.name) else { return };
+        let Some(name) = nats::secret_name(&observed.spec, &observed.metadata.name) else { return };
         match observed.secret(&name) {
             None if observed.pods.is_empty() => self.nats_due = Some(name),
             None if go_template::has_go_pods(observed) => {}
@@ -167,12 +167,12 @@ impl Certificates {
                      generate a new one"
                 ),
             ),
-            Some(found) => _ = self.is_ours(&observed.origin, found),
+            Some(found) => _ = self.is_ours(&observed.metadata, found),
         }
     }
 
-    fn is_ours(&mut self, origin: &Origin, found: &Object<SecretFact>) -> bool {
-        let is_ours = origin.ownership(found).is_generated();
+    fn is_ours(&mut self, metadata: &ClusterMetadata, found: &Object<SecretFact>) -> bool {
+        let is_ours = metadata.ownership(found).is_generated();
         if !is_ours {
             self.report(
                 reasons::NOT_OURS,
@@ -191,7 +191,7 @@ impl Certificates {
         now: Timestamp,
     ) -> bool {
         let Some(found) = found else { return true };
-        self.is_ours(&desired.origin, &found) && self.has_come(renewal(&found, issued_for), now)
+        self.is_ours(&desired.metadata, &found) && self.has_come(renewal(&found, issued_for), now)
     }
 
     /// Whether it is time for a renewal. If not, the timer is set for it.
@@ -227,7 +227,7 @@ impl Certificates {
                 // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
                 // Those that a spec names may be shared.
                 // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.
-                Some(found) if found.cluster.is_some() && !desired.origin.controls(&found) => {
+                Some(found) if found.cluster.is_some() && !desired.metadata.controls(&found) => {
                     let whose = found.controller_name.unwrap_or_default();
                     let message = format!("Secret {name} belongs to {whose}; rename this cluster");
                     self.report(reasons::NOT_OURS, message);
@@ -239,7 +239,7 @@ impl Certificates {
                         self.due.push(certificate);
                     }
                 }
-                Some(found) if desired.origin.controls(&found) => {
+                Some(found) if desired.metadata.controls(&found) => {
                     let stays = keys::stays(desired, certificate, self.digest.as_deref());
                     if !stays || self.has_come(last_third(&found), now) {
                         self.due.push(certificate);
@@ -287,10 +287,10 @@ pub(crate) fn check_kubeconfig(
     now: Timestamp,
 ) -> KubeconfigState {
     let Some(found) = found else { return KubeconfigState::Due };
-    if !desired.origin.ownership(found).is_generated() {
+    if !desired.metadata.ownership(found).is_generated() {
         return KubeconfigState::NotOurs;
     }
-    let ours = desired.origin.labels(Component::Kubeconfig);
+    let ours = desired.metadata.labels(Component::Kubeconfig);
     let mut labels = desired.spec.kubeconfig_secret_metadata.iter().flat_map(|metadata| &metadata.labels);
     if labels.any(|(key, value)| !ours.contains_key(key) && found.labels.get(key) != Some(value)) {
         return KubeconfigState::Due;
@@ -314,6 +314,6 @@ pub(crate) fn any_is_named(observed: &Observed) -> bool {
         ETCD_CERTIFICATES.iter().filter_map(|it| it.purpose()).filter(|_| observed.storage().runs_etcd());
     let mut all = of_etcd.chain(observed.storage().cas());
     all.any(|it| {
-        observed.spec.certificate_secret(&observed.origin.name, it) != observed.names().secret(it.as_str())
+        observed.spec.certificate_secret(&observed.metadata.name, it) != observed.names().secret(it.as_str())
     })
 }

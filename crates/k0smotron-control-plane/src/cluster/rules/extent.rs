@@ -30,7 +30,7 @@ impl Extent {
             Self::Obstructed(obstacle)
         } else if observed.deleting {
             Self::Deletion
-        } else if observed.hosting != Hosting::Here && observed.origin.root_owner.is_none() {
+        } else if observed.hosting != Hosting::Here && observed.metadata.root_owner.is_none() {
             Self::WithoutRootOwner
         } else if !observed.former.is_empty() {
             Self::FormerCluster

@@ -40,7 +40,7 @@ pub fn found(observed: &Observed) -> Found<'_> {
 pub fn error(observed: &Observed) -> Option<ValidationError> {
     if !had_keys(observed)
         && let Some(why) =
-            encryption::misfit(&observed.origin.name, observed.spec.key_generation(), found(observed), None)
+            encryption::misfit(&observed.metadata.name, observed.spec.key_generation(), found(observed), None)
     {
         const FIELD: &str = "spec.secretsEncryption";
         return Some(ValidationError::new(FIELD, "", why.trim_start_matches(FIELD).trim()));
@@ -48,7 +48,12 @@ pub fn error(observed: &Observed) -> Option<ValidationError> {
     let are_lost = observed.keyring().is_none() && had_keys(observed);
     let loses_data =
         observed.storage().location() == Location::Pod && observed.control_plane.is_some() && !are_lost;
-    encryption::errors(&observed.origin.name, observed.spec.key_generation(), observed.keyring(), loses_data)
+    encryption::errors(
+        &observed.metadata.name,
+        observed.spec.key_generation(),
+        observed.keyring(),
+        loses_data,
+    )
 }
 
 pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
@@ -62,7 +67,7 @@ pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
         (mode::is_down(observed) || hibernation::is_stopped(observed), "the cluster to wake up"),
     ];
     let next = encryption::next(&Facts {
-        cluster: &observed.origin.name,
+        cluster: &observed.metadata.name,
         desired: observed.keyring().filter(|_| is_fixed).map(|ring| ring.generation).or(generation(observed)),
         found: found(observed),
         had_keys: had_keys(observed),
@@ -82,7 +87,7 @@ pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
         let message = format!(
             "waiting for the first API server to start; if the database holds the data of an earlier \
              encrypted cluster, restore that cluster's latest Secret {}",
-            encryption::secret_name(&observed.origin.name)
+            encryption::secret_name(&observed.metadata.name)
         );
         return Next::Wait(ADDING_KEY, message, None);
     }

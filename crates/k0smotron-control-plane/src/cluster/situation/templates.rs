@@ -19,7 +19,7 @@ impl Situation<'_> {
         let held_back = self.permit(Disruption::NewTemplate(Set::ControlPlane, Urgency::Routine)).is_err();
         if let Some(endpoint) = self
             .discovered()
-            .filter(|_| !held_back && self.observed.origin.go.is_some())
+            .filter(|_| !held_back && self.observed.metadata.go.is_some())
             .map(|it| it.digest())
         {
             self.conversion = conversion::of_control_plane(self.observed, &self.desired, &endpoint);

@@ -37,7 +37,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         if observed.etcd.is_none() && !observed.has_run() {
             return Condition::new(type_, false, etcd_healthy::SCALING, "no member has been started yet");
         }
-        let starts = observed.origin.served().is_none() && claims::bring_a_database(observed);
+        let starts = observed.metadata.served().is_none() && claims::bring_a_database(observed);
         let is_awaited = membership.record.is_none() && (starts || membership.needs_member_list());
         if is_awaited && patience::waits_for_etcd(observed) {
             let message = "waiting for etcd to list its members";
@@ -113,14 +113,14 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
 
 /// How to restart from one of several members, if any still has its volume.
 fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &Record) -> String {
-    let (origin, members) = (&situation.observed.origin, &record.members);
+    let (metadata, members) = (&situation.observed.metadata, &record.members);
     if members.len() == 1 || !members.iter().any(|it| membership.has_durable_data(&it.name)) {
         return String::new();
     }
     format!(
         ". If the volumes of the failed members are lost, restart from a surviving member: kubectl \
          k0smotron recover {} -n {}",
-        origin.name, origin.namespace
+        metadata.name, metadata.namespace
     )
 }
 
@@ -143,7 +143,7 @@ fn in_brackets(why: Option<String>) -> String {
 
 /// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.
 fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
-    let origin = &situation.desired.origin;
+    let metadata = &situation.desired.metadata;
     let (pods, refusal) = (&situation.observed.etcd_pods, refusal(situation));
     let is_refused = refusal.is_some();
     let why = in_brackets(pod_problem(pods).or(refusal));
@@ -171,8 +171,8 @@ fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -
          --overwrite k0smotron.io/replace-etcd-member={}",
         down.join(", "),
         first.name,
-        origin.namespace,
-        origin.name,
+        metadata.namespace,
+        metadata.name,
         if first.id.is_empty() { &first.name } else { &first.id }
     )
 }

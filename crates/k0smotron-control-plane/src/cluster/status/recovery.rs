@@ -45,7 +45,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
             let how = match request::database(observed) {
                 Ok(_) => format!(
                     "kubectl k0smotron restore {} -n {} --from {newest}",
-                    observed.origin.name, observed.origin.namespace
+                    observed.metadata.name, observed.metadata.namespace
                 ),
                 Err(_) => "restore it into a new cluster with a PVC".to_owned(),
             };
@@ -81,7 +81,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
     let (phase, asked) = (observed.data_phase(), observed.spec.snapshot_to_restore());
     let restored = observed.data_record().and_then(|record| record.restored.as_deref());
     let moved_with =
-        observed.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&observed.origin));
+        observed.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&observed.metadata));
     // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
     let passed_over = observed.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
     let newer = passed_over.map_or_default(|it| format!("{it}; "));

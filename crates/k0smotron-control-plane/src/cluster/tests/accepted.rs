@@ -91,7 +91,7 @@ fn a_recorded_spec_is_read_back_unchanged() {
          k0sConfig: {spec: {network: {kuberouter: {mtu: 1400}}}}",
     );
     let desired =
-        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+        Desired::of(observed.metadata.clone(), &observed.spec, &Running::default(), &observed.operator)
             .unwrap();
     let secret: Secret = reconcile::typed(accepted::record(&desired)).unwrap();
     assert_eq!(accepted::read(&secret).as_ref(), Some(&observed.spec));

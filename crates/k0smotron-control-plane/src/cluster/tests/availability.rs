@@ -148,7 +148,7 @@ fn h29_several_replicas_get_a_budget_unless_a_user_has_one_for_them() {
     let selector = serde_json::from_value(json!({"matchLabels": {"component": "etcd"}})).ok();
     let ours = Object {
         name: "kmc-one-etcd".into(),
-        controller: Some(observed.origin.uid.clone()),
+        controller: Some(observed.metadata.uid.clone()),
         ..Object::default()
     };
     observed.budgets =
@@ -210,7 +210,7 @@ fn h61_an_older_valid_spec_neither_deletes_nor_widens_a_policy() {
         let mut observed = settled(spec);
         observed.policies = vec![Object {
             name: "kmc-one".into(),
-            controller: Some(observed.origin.uid.clone()),
+            controller: Some(observed.metadata.uid.clone()),
             ..Object::default()
         }];
         observed.followed = super::settled::last_valid(with_spec("externalAddress: 'https://a'").errors);

@@ -35,7 +35,7 @@ fn h122_a_deletion_waits_only_while_a_snapshot_is_possible_and_would_save_someth
         |observed| observed.spec.backup.as_mut().unwrap().before = Some(Vec::new()),
         |observed| {
             (observed.pods, observed.secrets, observed.status.version) = (Vec::new(), Vec::new(), None);
-            observed.origin.annotations.clear();
+            observed.metadata.annotations.clear();
         },
     ];
     for (number, change) in changes.iter().enumerate() {
@@ -51,7 +51,7 @@ fn h122_a_deletion_that_has_missed_its_snapshot_says_so() {
         |observed: &Observed| plan(observed).events.iter().any(|it| it.reason == "DeletedWithoutSnapshot");
     let mut observed = Observed { control_plane: None, etcd: None, ..deleted() };
     assert!(warns(&observed));
-    observed.origin.annotations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
+    observed.metadata.annotations.insert(api::backup::SKIP_SNAPSHOT.into(), "deletion".into());
     assert!(!warns(&observed));
 }
 

@@ -18,14 +18,14 @@ fn volumes_of_a_former_cluster_are_not_used_unless_the_user_says_so() {
         claim.labels.insert("k0smotron.io/cluster-uid".into(), "former".into());
     }
     assert_eq!(condition(&plan(&observed), "Reconciled").reason, "VolumesOfFormerCluster");
-    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     assert_eq!(condition(&plan(&observed), "Reconciled").status, ConditionStatus::True);
     // The former cluster has left no copy of its CAs.
     let mut new = with_spec(ETCD);
-    (new.claims, new.origin.annotations) = (observed.claims, observed.origin.annotations);
-    new.origin.annotations.remove(SERVED_AS);
+    (new.claims, new.metadata.annotations) = (observed.claims, observed.metadata.annotations);
+    new.metadata.annotations.remove(SERVED_AS);
     assert!(effects(&plan(&new)).iter().any(|effect| effect.starts_with("MakeKeys")));
-    new.claims[0].labels.insert("k0smotron.io/cluster-uid".into(), new.origin.uid.clone());
+    new.claims[0].labels.insert("k0smotron.io/cluster-uid".into(), new.metadata.uid.clone());
     assert_eq!(condition(&plan(&new), "CertificatesAvailable").reason, "CALost");
 }
 
@@ -96,7 +96,7 @@ fn h147_existing_pvcs_get_only_the_name_of_their_cluster_and_no_pod_changes() {
     let before = settled(ETCD);
     let mut observed = before.clone();
     let labels = [(NAME, "one"), ("app", "shop"), ("example.com/argo-application", "one")];
-    observed.origin.labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+    observed.metadata.labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
     observed.claims[1].labels.insert(NAME.into(), "other".into());
     observed.claims[2].labels.insert("k0smotron.io/cluster-uid".into(), "former".into());
     observed.claims[2].name = "etcd-data-kmc-one-etcd-7".into();

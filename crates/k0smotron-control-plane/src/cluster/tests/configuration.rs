@@ -94,7 +94,7 @@ fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
             (observed.pushed, observed.status.dynamic_config) = (None, None);
         }
         if is_restored {
-            observed.origin.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
+            observed.metadata.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
             next.digest = "restored".into();
         }
         assert_eq!(extent(&observed, &desired(&observed), &next), expected);
@@ -149,7 +149,7 @@ fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is
 fn a_restart_that_the_user_asks_for_brings_the_current_configuration() {
     let mut observed = disposable(SQLITE);
     assert!(!effects(&plan(&observed)).iter().any(|effect| effect.starts_with("WriteConfig")));
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
     let next = effects(&plan(&observed));
     assert!(next.iter().any(|effect| effect.starts_with("WriteConfig")), "{next:?}");
 }

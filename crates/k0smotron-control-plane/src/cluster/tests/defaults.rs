@@ -63,7 +63,7 @@ fn h152_new_sqlite_gets_a_pvc_unless_it_is_disposable_or_says_otherwise() {
     ] {
         let observed = following(Observed { is_disposable, ..new(spec) }, spec);
         assert_eq!(size(&applied(&observed, SET)), &expected, "{spec} {is_disposable}");
-        let recorded = world::reconciled(observed).origin.annotations.remove(DATA_VOLUME);
+        let recorded = world::reconciled(observed).metadata.annotations.remove(DATA_VOLUME);
         assert_eq!(recorded.is_some_and(|it| it == "pvc"), !expected.is_null(), "{spec}");
     }
 }
@@ -96,7 +96,7 @@ fn h153_a_change_waits_until_the_user_moves_or_discards_the_database() {
     let stored = world::serving(ON_EMPTY_DIR);
     assert!(refuses_evictions(&stored, "kmc-one"));
     let mut restart = stored.clone();
-    restart.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    restart.metadata.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
     let upgrade = following(stored.clone(), &format!("{SQLITE}\nversion: v1.36.4+k0s.0"));
     for observed in [restart, upgrade] {
         assert_eq!(applied(&observed, SET)["spec"], applied(&stored, SET)["spec"]);
@@ -106,8 +106,8 @@ fn h153_a_change_waits_until_the_user_moves_or_discards_the_database() {
         assert_ne!(applied(&disposable, SET)["spec"], applied(&stored, SET)["spec"]);
         assert!(!refuses_evictions(&disposable, "kmc-one"));
         let mut held = world::reconciled(observed);
-        assert_eq!(held.origin.annotations[DATA_VOLUME], "emptyDir");
-        held.origin.annotations.insert(START_EMPTY.into(), message.rsplit('=').next().unwrap().into());
+        assert_eq!(held.metadata.annotations[DATA_VOLUME], "emptyDir");
+        held.metadata.annotations.insert(START_EMPTY.into(), message.rsplit('=').next().unwrap().into());
         assert!(effects(&plan(&held)).contains(&"delete Pod kmc-one-0".to_owned()));
     }
 }
@@ -159,7 +159,7 @@ fn h154_a_cluster_that_reuses_the_pvc_of_a_moved_database_mounts_it() {
         condition(&following(observed.clone(), ON_EMPTY_DIR), reconciled::TYPE).0,
         "VolumesOfFormerCluster"
     );
-    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     assert_eq!(size(&applied(&following(observed, ON_EMPTY_DIR), SET)), "1Gi");
 }
 
@@ -283,10 +283,10 @@ fn h157_a_replaced_manifest_keeps_the_size_that_the_manager_has_chosen() {
     let mut observed = following(new(SQLITE), SQLITE);
     observed.choice.cannot_expand = true;
     let mut observed = with_claim(running(world::reconciled(observed)), "kmc-one-kmc-one-0", "4Gi");
-    observed.origin.annotations.clear();
+    observed.metadata.annotations.clear();
     let replaced = following(observed, SQLITE);
     assert_eq!(condition(&replaced, reconciled::TYPE), ("Reconciled".to_owned(), String::new()));
-    assert_eq!(world::reconciled(replaced).origin.annotations[GROWN_SIZE], "4Gi");
+    assert_eq!(world::reconciled(replaced).metadata.annotations[GROWN_SIZE], "4Gi");
 }
 
 #[test]
@@ -298,10 +298,10 @@ fn h157_new_volumes_are_as_large_as_those_on_which_a_cluster_starts() {
     ] {
         let mut observed = with_claim(new(spec), claim, "4Gi");
         observed.claims[0].labels.insert(api::records::CLUSTER_UID.into(), "former".into());
-        observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+        observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
         let observed = following(observed, spec);
         assert_eq!(size(&applied(&observed, ("StatefulSet", set))), "4Gi", "{spec}");
-        assert_eq!(world::reconciled(observed).origin.annotations[GROWN_SIZE], "4Gi", "{spec}");
+        assert_eq!(world::reconciled(observed).metadata.annotations[GROWN_SIZE], "4Gi", "{spec}");
     }
 }
 

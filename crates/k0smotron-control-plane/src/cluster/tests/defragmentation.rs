@@ -39,7 +39,7 @@ fn clusters_begin_at_different_times_of_the_scheduled_hour_and_skip_one_that_the
     let mut observed = with_spec(JOB);
     let mut starts = BTreeSet::new();
     for uid in 0..100 {
-        observed.origin.uid = uid.to_string();
+        observed.metadata.uid = uid.to_string();
         starts.insert(start(&observed).unwrap().strftime("%F %R").to_string());
     }
     assert!(starts.len() > 30 && starts.iter().all(|time| time.starts_with("2026-06-01 12:")), "{starts:?}");

@@ -37,7 +37,7 @@ fn k0s_34_several_members_reach_3_6_only_from_a_patch_that_repairs_their_list() 
         ("3.5.26", "3.6.14", "", false),
     ] {
         let mut observed = changed(settled(&spec(from)), &spec(to));
-        observed.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), allowed.into());
+        observed.metadata.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), allowed.into());
         let plan = plan(&observed);
         let found = condition(&plan, "ControlPlaneUpToDate");
         assert_eq!(found.reason == "UpgradeBlocked", is_held, "{from} to {to}: {}", found.message);
@@ -104,6 +104,6 @@ fn h165_3_7_needs_3_6_11() {
     assert_eq!(hold(&changed(settled(&spec("3.6.11")), &spec("3.7.1"))), None);
     let mut observed = changed(settled(&spec("3.6.10")), &spec("3.7.1"));
     assert!(hold(&observed).unwrap().contains("to 3.6.11 or a later 3.6 first"));
-    observed.origin.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), "v3.7.1".into());
+    observed.metadata.annotations.insert(api::records::ALLOW_UNSAFE_UPDATE.into(), "v3.7.1".into());
     assert_eq!(hold(&reconciled(observed)), None);
 }

@@ -14,9 +14,9 @@ const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence
 /// The new cluster, which still finds the objects of the former one except its StatefulSet.
 fn created_again() -> Observed {
     let mut observed = settled(SQLITE);
-    observed.origin.uid = "uid-2".into();
-    observed.origin.annotations.clear();
-    observed.origin.labels.clear();
+    observed.metadata.uid = "uid-2".into();
+    observed.metadata.annotations.clear();
+    observed.metadata.labels.clear();
     observed.created = Some(observed.now);
     observed.control_plane = None;
     observed

@@ -31,8 +31,8 @@ fn of_go(spec: &str, age: i64) -> Observed {
         set.fact = facts::set(object).unwrap();
         set.annotations.clear();
     }
-    observed.origin.annotations.clear();
-    observed.origin.go = recognition::inherited(&observed);
+    observed.metadata.annotations.clear();
+    observed.metadata.go = recognition::inherited(&observed);
     observed = running(observed);
     for pod in &mut observed.pods {
         (pod.created, pod.fact.running_since) =
@@ -53,7 +53,7 @@ fn taken_over(mut observed: Observed) -> Observed {
             set.annotations = serde_json::from_value(annotations).unwrap();
         }
     }
-    observed.origin.go = recognition::inherited(&observed);
+    observed.metadata.go = recognition::inherited(&observed);
     observed
 }
 
@@ -96,7 +96,7 @@ fn t5_a_change_that_go_left_undone_is_reported_and_restarts_nothing() {
         condition(&plan(&observed), "ControlPlaneUpToDate").message.contains("had not applied spec.version")
     );
     assert!(!does(&observed, 0, "StatefulSet") && !does(&observed, 0, "Pod"));
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
     assert!(applied(&observed, ("StatefulSet", "kmc-one")).to_string().contains("v1.36.4-k0s.0"));
     assert!(!does(&observed, 0, "ConfigMap kmc-one-config"), "Go's pods still start from it");
 }
@@ -157,7 +157,7 @@ fn t8_a_pod_with_its_database_on_an_empty_dir_is_never_deleted() {
 fn h153_a_pod_of_go_with_its_database_is_not_evicted_and_outlasts_the_conversion() {
     let mut observed = taken_over(of_go(SQLITE, 1));
     assert_eq!(applied(&observed, ("PodDisruptionBudget", "kmc-one"))["spec"]["maxUnavailable"], 0);
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
     let converted = super::world::reconciled(observed);
     assert!(!does(&converted, 0, "delete Pod"));
     assert!(plan(&converted).message.contains("k0smotron persist"), "{}", plan(&converted).message);
@@ -175,7 +175,7 @@ fn t8_what_go_has_issued_stays_until_it_is_old_or_useless() {
     assert!(!does(&observed, 182, "WriteKubeconfig") && does(&observed, 183, "WriteKubeconfig"));
 
     let mut with_new_cas = observed.clone();
-    with_new_cas.origin.go.as_mut().unwrap().authorities = Some("former".into());
+    with_new_cas.metadata.go.as_mut().unwrap().authorities = Some("former".into());
     assert!(does(&with_new_cas, 0, "EtcdPeer") && does(&with_new_cas, 0, "WriteKubeconfig"));
     observed.pods[0].fact.ip = Some("10.0.0.9".into());
     assert!(does(&observed, 0, "WriteKubeconfig"));

@@ -24,8 +24,8 @@ fn elsewhere(mut observed: Observed, holder: Option<&str>, hosted_as: Option<&st
         labels: [(CLUSTER_UID.into(), holder.into())].into(),
         ..Object::default()
     }));
-    observed.origin.annotations.extend(hosted_as.map(|uid| (HOSTED_AS.into(), uid.into())));
-    observed.origin.root_owner = own_root_owner(&observed);
+    observed.metadata.annotations.extend(hosted_as.map(|uid| (HOSTED_AS.into(), uid.into())));
+    observed.metadata.root_owner = own_root_owner(&observed);
     observed
 }
 
@@ -83,7 +83,7 @@ fn h57_a_deletion_waits_for_fifteen_minutes_of_an_outage() {
         |observed| observed.now += SignedDuration::from_mins(1),
         |observed| observed.hosting = Hosting::Unusable(Problem::Missing, String::new()),
         |observed| {
-            observed.origin.annotations =
+            observed.metadata.annotations =
                 [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into();
         },
     ];
@@ -124,7 +124,7 @@ fn h60_a_namespace_that_is_created_by_a_grant_has_no_privileged_pods() {
 fn successor(former: &Observed, spec: &str) -> Observed {
     let mut observed =
         Observed { status: HostedClusterStatus::default(), spec: with_spec(spec).spec, ..former.clone() };
-    observed.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    observed.metadata.annotations.insert(TAKE_OVER.into(), "former".into());
     observed = elsewhere(observed, Some("former"), None);
     let root = observed.config_maps.last_mut().unwrap();
     root.annotations.insert(handover::ANNOTATION.into(), handover::text(former).unwrap());
@@ -140,7 +140,7 @@ fn with_status(mut observed: Observed) -> Observed {
 #[test]
 fn h50_the_annotation_for_a_take_over_counts_once() {
     let mut observed = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
-    observed.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    observed.metadata.annotations.insert(TAKE_OVER.into(), "former".into());
     let removes = |effect: &Effect<_>| matches!(effect, Effect::Patch { patch, .. } if patch["metadata"]["annotations"].get(TAKE_OVER) == Some(&json!(null)));
     assert!(plan(&observed).effects.iter().any(removes));
 }
@@ -194,8 +194,8 @@ fn h50_a_root_owner_without_our_label_is_taken_over_only_on_request() {
     assert!(condition(&plan(&observed), "Reconciled").message.ends_with("take-over: root"));
     assert_eq!(effects(&plan(&deleted(observed.clone()))), ["RemoveFinalizer"]);
     // Its kubeconfig has been replaced by that of another hosting cluster.
-    observed.origin.annotations.insert(HOSTED_AS.into(), "uid-1".into());
+    observed.metadata.annotations.insert(HOSTED_AS.into(), "uid-1".into());
     assert!(effects(&plan(&observed)).is_empty());
-    observed.origin.annotations.insert(TAKE_OVER.into(), "root".into());
+    observed.metadata.annotations.insert(TAKE_OVER.into(), "root".into());
     assert_eq!(effects(&plan(&observed))[1], "apply ConfigMap one-root-owner");
 }

@@ -133,7 +133,7 @@ fn h141_the_pod_is_restricted_has_the_new_pull_secrets_and_gets_no_requests_or_d
     assert_eq!(spec["securityContext"]["runAsNonRoot"], true);
     assert_eq!(spec["containers"][0]["securityContext"]["capabilities"], json!({"drop": ["ALL"]}));
     assert_eq!(spec["containers"][0]["command"][2], "exec k0s-launcher true");
-    assert!(observed.origin.control_plane_selector().keys().any(|key| !labels.contains_key(key)));
+    assert!(observed.metadata.control_plane_selector().keys().any(|key| !labels.contains_key(key)));
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn h141_a_new_cluster_gets_the_same_remedies() {
 fn h172_an_upgrade_without_its_tag_takes_the_official_image_and_ends_no_pod_before() {
     for storage in [SQLITE, ETCD] {
         let mut observed = asked_for(storage, "version: v1.36.4+k0s.0");
-        observed.origin.annotations.insert(UNPACKED_IMAGE.into(), "own/k0s".into());
+        observed.metadata.annotations.insert(UNPACKED_IMAGE.into(), "own/k0s".into());
         let observed = reported(observed, &waiting("ErrImagePull"));
         assert!(stays(&observed) && up_to_date(&observed).0 != "RolloutStalled");
         let observed = reconciled(observed);

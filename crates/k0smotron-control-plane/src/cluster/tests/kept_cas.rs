@@ -58,10 +58,13 @@ pub fn with_copy(mut observed: Observed) -> Observed {
 fn namesake(spec: &str, reuses: bool) -> Observed {
     let mut former = with_copy(settled(ETCD));
     let mut observed = with_spec(spec);
-    observed.origin.uid = "uid-2".into();
+    observed.metadata.uid = "uid-2".into();
     observed.secrets = vec![secret(&mut former, COPY).clone()];
     observed.claims = former.claims;
-    observed.origin.annotations.extend(reuses.then(|| ("k0smotron.io/reuse-volumes".into(), "true".into())));
+    observed
+        .metadata
+        .annotations
+        .extend(reuses.then(|| ("k0smotron.io/reuse-volumes".into(), "true".into())));
     observed
 }
 
@@ -84,7 +87,7 @@ fn nothing_is_copied_for_data_that_goes_with_its_cluster() {
 #[test]
 fn cas_of_a_former_release_are_copied_during_the_next_rollout() {
     let mut observed = settled(ETCD);
-    observed.origin.annotations.insert(SERVED_AS.into(), observed.origin.served_by("pod"));
+    observed.metadata.annotations.insert(SERVED_AS.into(), observed.metadata.served_by("pod"));
     for (reason, expected) in [("AllReplicasUpToDate", &[][..]), ("NotAllReplicasUpToDate", &[KEEPS_ALL][..])]
     {
         let last = serde_json::json!({"type": "ControlPlaneUpToDate", "reason": reason, "lastTransitionTime": observed.now});

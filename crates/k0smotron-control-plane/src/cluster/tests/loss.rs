@@ -18,7 +18,7 @@ fn is_missing(observed: &Observed) -> bool {
 
 fn without_data(observed: Observed) -> Observed {
     Observed {
-        origin: observed.origin,
+        metadata: observed.metadata,
         secrets: observed.secrets,
         services: observed.services,
         ..with_spec(ETCD)
@@ -29,14 +29,14 @@ fn without_data(observed: Observed) -> Observed {
 fn confirmed(mut observed: Observed) -> Observed {
     let message = condition(&plan(&observed), "Available").message.clone();
     let (_, token) = message.split_once("k0smotron.io/start-empty=").unwrap();
-    observed.origin.annotations.insert("k0smotron.io/start-empty".into(), token.into());
+    observed.metadata.annotations.insert("k0smotron.io/start-empty".into(), token.into());
     observed
 }
 
 #[test]
 fn each_trace_of_a_former_service_keeps_an_empty_etcd_from_starting() {
     let (mut by_secrets, mut by_annotation) = (without_data(settled(ETCD)), with_spec(ETCD));
-    by_annotation.origin.annotations = std::mem::take(&mut by_secrets.origin.annotations);
+    by_annotation.metadata.annotations = std::mem::take(&mut by_secrets.metadata.annotations);
     for observed in [&by_secrets, &by_annotation] {
         assert!(
             is_missing(observed) && effects(&plan(observed)).is_empty(),
@@ -44,7 +44,7 @@ fn each_trace_of_a_former_service_keeps_an_empty_etcd_from_starting() {
             effects(&plan(observed))
         );
     }
-    by_annotation.origin.name = "copy".into();
+    by_annotation.metadata.name = "copy".into();
     assert!(!is_missing(&by_annotation));
 }
 
@@ -57,9 +57,9 @@ fn a_fresh_start_is_granted_for_one_loss() {
     let mut again = without_data(reconciled(observed));
     // As a tool would that keeps the Cluster like its copy in Git.
     again
-        .origin
+        .metadata
         .annotations
-        .extend(asked.origin.annotations.into_iter().filter(|it| it.0.ends_with("empty")));
+        .extend(asked.metadata.annotations.into_iter().filter(|it| it.0.ends_with("empty")));
     assert!(is_missing(&again) && effects(&plan(&again)).is_empty());
 }
 
@@ -76,7 +76,7 @@ fn pods_stop_on_pvcs_that_their_statefulset_has_created_again() {
     );
     observed.control_plane.as_mut().unwrap().fact.replicas = 0;
     assert_eq!(condition(&plan(&observed), "EtcdHealthy").message, "the members wait for their missing data");
-    observed.claims[0].labels.insert(CLUSTER_UID.into(), observed.origin.uid.clone());
+    observed.claims[0].labels.insert(CLUSTER_UID.into(), observed.metadata.uid.clone());
     assert!(!is_missing(&observed));
 }
 

@@ -18,8 +18,8 @@ const SQLITE: &str = "storage: {type: kine}\npersistence: {type: pvc, persistent
 /// A new cluster with this spec, on the PVCs of that one.
 fn namesake(former: &Observed, spec: &str) -> Observed {
     let mut observed = Observed { claims: former.claims.clone(), ..with_spec(spec) };
-    observed.origin.uid = "uid-2".into();
-    observed.origin.annotations.insert(REUSE.into(), "true".into());
+    observed.metadata.uid = "uid-2".into();
+    observed.metadata.annotations.insert(REUSE.into(), "true".into());
     observed
 }
 
@@ -49,7 +49,7 @@ fn h166_reused_pvcs_are_refused_with_versions_or_a_network_that_their_data_does_
         assert_eq!(refusal(&namesake(&former, spec)), None);
     }
     let mut allowed = namesake(&former, "version: v1.35.7");
-    allowed.origin.annotations.insert(ALLOW_DOWNGRADE.into(), "v1.35.7".into());
+    allowed.metadata.annotations.insert(ALLOW_DOWNGRADE.into(), "v1.35.7".into());
     assert_eq!(refusal(&allowed), None);
 
     former.claims.iter_mut().for_each(|claim| claim.annotations.clear());

@@ -22,7 +22,7 @@ fn minutes(now: Timestamp, number: i64) -> Timestamp {
 /// The answer of etcd, if it is asked: the ordinals of its members, and of those that never started.
 fn asked(mut observed: Observed, members: &[u32], never_started: &[u32]) -> Observed {
     let desired =
-        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+        Desired::of(observed.metadata.clone(), &observed.spec, &Running::default(), &observed.operator)
             .unwrap();
     let asks = Membership::of(&observed, &desired).needs_member_list();
     let member = |n: &u32| Member {
@@ -100,7 +100,7 @@ fn the_command_in_the_condition_replaces_the_member_that_is_not_ready() {
     let running = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
     let mut observed = after(observed, &running);
     // A user has already asked for this before, with the name of the pod.
-    observed.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "kmc-one-etcd-2".into());
+    observed.metadata.annotations.insert("k0smotron.io/replace-etcd-member".into(), "kmc-one-etcd-2".into());
     let map = observed.config_maps.iter_mut().find(|map| map.name == "kmc-one-etcd-members").unwrap();
     let mut record: Value = serde_json::from_str(map.fact.members.as_deref().unwrap()).unwrap();
     record["replaced"] = json!("kmc-one-etcd-2");
@@ -112,7 +112,7 @@ fn the_command_in_the_condition_replaces_the_member_that_is_not_ready() {
     let command = message.split("kubectl ").nth(1).unwrap();
     assert!(command.starts_with("annotate clusters.k0smotron.io -n ns one --overwrite "), "{command}");
     let (key, value) = command.split(' ').next_back().unwrap().split_once('=').unwrap();
-    observed.origin.annotations.insert(key.into(), value.into());
+    observed.metadata.annotations.insert(key.into(), value.into());
     let former_request_forgotten = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
     observed = after(observed, &former_request_forgotten);
     let replaced = plan(&asked(observed.clone(), &[0, 1, 2], &[2]));
@@ -263,7 +263,7 @@ fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_delete
 fn h98_beside_a_deleted_pvc_a_member_that_is_not_ready_is_replaced_only_once_its_own_pvc_is_deleted() {
     let mut observed = settled(ETCD);
     observed.members = Some(Reach::Yes(three_members()));
-    observed.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "1".into());
+    observed.metadata.annotations.insert("k0smotron.io/replace-etcd-member".into(), "1".into());
     observed.etcd_pods[1].fact.ready_since = None;
     assert_eq!(effects(&plan(&observed)), [r#"Remove("1")"#]);
 

@@ -35,7 +35,7 @@ fn a_statefulset_that_we_have_not_written_stops_all_other_rules() {
         uid: "root".into(),
         ..Object::default()
     });
-    remote.origin.annotations.insert(TAKE_OVER.into(), "root".into());
+    remote.metadata.annotations.insert(TAKE_OVER.into(), "root".into());
     for observed in [&of_go(Some("uid-1")), &of_go(None), &only_etcd, &invalid, &remote] {
         let next = plan(observed);
         assert_eq!(effects(&next), [""; 0]);

@@ -49,7 +49,7 @@ fn the_service_of_a_former_type_is_deleted_ten_minutes_after_the_new_one_was_cre
 fn a_label_by_which_a_tool_prunes_is_not_copied_and_old_copies_go_without_a_restart() {
     const PART_OF: &str = "applyset.kubernetes.io/part-of";
     let mut observed = settled(ETCD);
-    observed.origin.labels.insert(PART_OF.into(), "set".into());
+    observed.metadata.labels.insert(PART_OF.into(), "set".into());
     assert!(!format!("{:?}", plan(&observed).all_effects().collect::<Vec<_>>()).contains(PART_OF));
     let before = plan(&observed);
     // The second one is the user's own.

@@ -38,7 +38,7 @@ fn h104_an_overdrawn_quota_holds_back_only_restarts_that_do_not_free_enough() {
 fn h104_the_only_pod_outlasts_a_requested_restart_while_the_quota_is_overdrawn() {
     for (used, restarts) in [("2", true), ("3", false)] {
         let mut observed = settled("storage: {etcd: {replicas: 3}}");
-        observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
+        observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "1".into());
         let mut observed = reconciled(reconciled(observed));
         let mut state = missing::track(&observed, None).unwrap().0;
         let refusal = format!("exceeded quota: q, requested: pods=1, used: pods={used}, limited: pods=2");
@@ -103,7 +103,7 @@ fn h104_a_successor_is_refused_for_good_only_by_checks_that_outlast_the_old_pod(
 #[test]
 fn h104_an_urgent_restart_is_tried_although_that_of_etcd_is_refused() {
     let mut observed = settled(ETCD);
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
     let mut observed = later(reconciled(observed), 350 * 86_400);
     for name in ["kmc-one-etcd-2", "kmc-one-0"] {
         let pod = decide::successor(&observed).unwrap();

@@ -23,7 +23,7 @@ fn strip<'a, F: 'a>(all: impl IntoIterator<Item = &'a mut Object<F>>) {
 
 fn restored() -> Observed {
     let mut observed = settled(ETCD);
-    (observed.origin.uid, observed.status) = ("uid-2".into(), HostedClusterStatus::default());
+    (observed.metadata.uid, observed.status) = ("uid-2".into(), HostedClusterStatus::default());
     (observed.pods, observed.etcd_pods) = (Vec::new(), Vec::new());
     strip(&mut observed.secrets);
     strip(&mut observed.config_maps);
@@ -54,7 +54,7 @@ fn objects_get_their_owner_and_members_their_pvcs() {
         let record = applied(&observed, ("ConfigMap", "kmc-one-etcd-members"))["data"].to_string();
         assert!(observed.claims.iter().all(|claim| record.contains(&claim.uid)), "{record}");
         // A backup from the time of the former release.
-        observed.origin.annotations.clear();
+        observed.metadata.annotations.clear();
     }
 }
 
@@ -104,8 +104,8 @@ fn in_a_hosting_cluster_the_root_owner_takes_them() {
         labels,
         ..Object::default()
     });
-    (observed.hosting, observed.origin.root_owner) = (Hosting::Reached, Some("root".into()));
-    observed.origin.annotations.insert(HOSTED_AS.into(), "uid-2".into());
+    (observed.hosting, observed.metadata.root_owner) = (Hosting::Reached, Some("root".into()));
+    observed.metadata.annotations.insert(HOSTED_AS.into(), "uid-2".into());
     let owners = ["one-ca", "one-kubeconfig", "one-root-owner"]
         .map(|name| patched(&observed, name)["ownerReferences"][0]["uid"].clone());
     assert_eq!(json!(owners), json!(["root", "uid-2", null]));

@@ -112,7 +112,7 @@ fn h132_the_ids_of_the_namespace_are_followed_and_outlast_its_being_unreadable()
         templates(observed).iter().map(of).collect()
     };
     let mut observed = started(&format!("{ETCD}\n{RESTRICTED}"), Some(PodUser { user: 5000, group: 7000 }));
-    assert_eq!(observed.origin.annotations[POD_USER], "5000:7000");
+    assert_eq!(observed.metadata.annotations[POD_USER], "5000:7000");
     observed.placement.user = None;
     assert_eq!(ids(&reconciled(observed.clone())), vec![json!([5000, 7000]); 2]);
     observed.placement.user = Some(PodUser { user: 9000, group: 9000 });

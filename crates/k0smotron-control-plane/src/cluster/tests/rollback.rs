@@ -102,7 +102,7 @@ fn the_last_good_template_returns_and_stays_until_the_spec_changes() {
     assert!(returns(observed.clone()));
     assert!(condition(&plan(&observed), "ControlPlaneUpToDate").message.contains("--oidc-isuer-url"));
     assert_eq!(changed(observed.clone(), IN_PLACE).control_plane, settled(IN_PLACE).control_plane);
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
     assert!(!returns(observed));
 }
 
@@ -173,7 +173,7 @@ fn after_a_rollback_a_change_without_a_way_back_waits_for_the_annotation() {
     let observed = reconciled(running(reconciled(broken(&[IN_PLACE, TYPO].concat(), CRASH))));
     let mut observed = changed(observed, &format!("{IN_PLACE}{TYPO}\nexternalAddress: a.test"));
     assert!(returns(observed.clone()) && !plan(&observed).disruptive);
-    observed.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
     assert!(!returns(observed));
 }
 

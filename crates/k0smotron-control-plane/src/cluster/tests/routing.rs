@@ -60,7 +60,7 @@ fn k0s_1_34_gets_our_agents_of_konnectivity_and_an_older_one_is_refused() {
 fn the_secret_of_the_proxy_stays_until_no_pod_mounts_it() {
     let mut observed =
         serving(&format!("version: v1.36.3\n{INGRESS}\npersistence: {{type: hostPath, hostPath: /d}}"));
-    let controller = Some(observed.origin.uid.clone());
+    let controller = Some(observed.metadata.uid.clone());
     let secret: Object<SecretFact> =
         Object { name: "one-ingress-haproxy".into(), controller, ..Object::default() };
     observed.secrets.push(secret);
@@ -210,7 +210,7 @@ fn h40_a_running_cluster_moves_only_after_a_handshake_has_passed_or_if_the_user_
         observed.routes.attempt = Some(attempt);
         assert_eq!(routing::why_not_move(&observed).is_some(), waits, "{:?}", observed.routes.attempt);
     }
-    observed.origin.annotations.insert("k0smotron.io/skip-route-check".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/skip-route-check".into(), "true".into());
     assert_eq!(routing::why_not_move(&observed), None);
 }
 

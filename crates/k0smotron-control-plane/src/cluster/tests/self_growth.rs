@@ -91,7 +91,7 @@ fn restarts(observed: &Observed) -> bool {
 fn grown(more: &str) -> Observed {
     let mut observed = with_claims(&format!("{}\n{more}", of_etcd("size: 2Gi")), "2Gi", "2Gi");
     observed.spec.storage = with_spec(&of_etcd("size: 1Gi, maxSize: 8Gi")).spec.storage;
-    observed.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    observed.metadata.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
     observed.etcd.as_mut().unwrap().created = Some(observed.now);
     observed
 }
@@ -123,7 +123,7 @@ fn h127_volumes_double_when_etcd_has_used_half_of_its_space() {
 fn h128_a_replaced_manifest_keeps_the_size_to_which_volumes_have_grown_by_default() {
     let mut observed = measured(grown(""), [200, 200, 597]);
     observed.spec.storage = with_spec(&of_etcd("size: 1100Mi")).spec.storage;
-    observed.origin.annotations.remove(GROWN_SIZE);
+    observed.metadata.annotations.remove(GROWN_SIZE);
     assert_eq!(condition(&plan(&observed), "Reconciled").status, ConditionStatus::True);
     assert_eq!(records(&observed), "2Gi");
 }
@@ -183,7 +183,7 @@ fn h128_a_step_goes_on_without_a_measurement_and_is_recorded_when_all_volumes_ha
     assert_eq!((requests(&observed), records(&observed)), ("2Gi".into(), String::new()));
     let mut observed = with_claims(&of_etcd("maxSize: 8Gi"), "2Gi", "2Gi");
     assert_eq!((records(&observed), plan(&observed).step), ("2Gi".into(), "ReplaceStatefulSet"));
-    observed.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+    observed.metadata.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
     assert_eq!(records(&observed), "");
 }
 
@@ -220,7 +220,7 @@ fn h128_new_volumes_get_the_size_of_the_annotation_or_of_kept_pvcs() {
         assert_eq!(size(&kept), 4);
         let mut moved = Observed { claims: Vec::new(), ..kept };
         assert_eq!(size(&moved), 1);
-        moved.origin.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
+        moved.metadata.annotations.insert(GROWN_SIZE.into(), "2Gi".into());
         assert_eq!(size(&moved), 2);
     }
     let set = applied(&Observed { etcd: None, ..grown("") }, ("StatefulSet", "kmc-one-etcd"));

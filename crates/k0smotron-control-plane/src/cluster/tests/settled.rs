@@ -25,7 +25,7 @@ pub fn condition<'a>(plan: &'a ClusterPlan, type_: &str) -> &'a reconcile::Condi
 pub fn settled(spec: &str) -> Observed {
     let mut observed = serving(spec);
     let desired =
-        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator)
+        Desired::of(observed.metadata.clone(), &observed.spec, &Running::default(), &observed.operator)
             .unwrap();
     let (_, digest) = dynamic_part(&desired);
     observed.pushed = Some(api::hosted::DynamicConfigStatus {

@@ -121,7 +121,7 @@ fn a_data_source_without_a_server_is_known_to_be_in_the_pod() {
 #[test]
 fn h36_volumes_of_nats_are_reused_only_by_as_many_replicas() {
     let mut observed = with_spec(NATS);
-    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     for (ordinal, reason) in ["VolumesOfFormerCluster", "Reconciled"].into_iter().enumerate() {
         observed.claims = (0..=ordinal * 2)
             .map(|n| Object { name: format!("nats-data-kmc-one-{n}"), ..Object::default() })

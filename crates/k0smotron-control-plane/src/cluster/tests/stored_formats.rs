@@ -128,7 +128,7 @@ fn the_status() {
 #[test]
 fn the_cas_of_kept_data() {
     let mut observed = with_spec(ETCD);
-    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     observed.claims = settled(ETCD).claims;
     let secret: Secret = from_value(json!({"data": {
         "ca.crt": "YQ==", "ca.key": "YQ==", "proxy.crt": "YQ==", "proxy.key": "YQ==",

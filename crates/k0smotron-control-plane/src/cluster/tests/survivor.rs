@@ -46,7 +46,7 @@ fn offer(observed: &Observed) -> RecoveryOffer {
 
 fn confirmed(mut observed: Observed) -> Observed {
     let value = offer(&observed).confirmation.unwrap();
-    observed.origin.annotations.insert(RECOVER_ETCD.into(), value);
+    observed.metadata.annotations.insert(RECOVER_ETCD.into(), value);
     observed
 }
 
@@ -95,7 +95,7 @@ fn h124_a_confirmation_fits_only_the_data_that_was_shown() {
     assert_eq!(stage(&reconciled(observed.clone())), Some(Stage::Checking));
     observed.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 71;
     let observed = reconciled(observed);
-    assert_eq!((stage(&observed), observed.origin.annotations.get(RECOVER_ETCD)), (None, None));
+    assert_eq!((stage(&observed), observed.metadata.annotations.get(RECOVER_ETCD)), (None, None));
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn h126_a_check_that_fails_names_its_cause_and_can_be_cancelled() {
             "{found:?}"
         );
     }
-    observed.origin.annotations.remove(RECOVER_ETCD);
+    observed.metadata.annotations.remove(RECOVER_ETCD);
     let mut observed = reconciled(observed);
     assert_eq!(effects(&plan(&observed))[1..], ["delete Pod kmc-one-etcd-recovery-check"]);
     observed.recovery.quorum.pods.clear();
@@ -163,7 +163,7 @@ fn h126_a_check_that_fails_names_its_cause_and_can_be_cancelled() {
 #[test]
 fn h126_after_the_check_there_is_no_way_back() {
     let mut observed = reconciled(checking(PodFact { ready_since: Some(noon()), ..PodFact::default() }));
-    observed.origin.annotations.remove(RECOVER_ETCD);
+    observed.metadata.annotations.remove(RECOVER_ETCD);
     observed.recovery.quorum.pods.clear();
     assert!(effects(&plan(&observed))[1].contains("kmc-one-etcd-recovery-rewrite"));
     assert_eq!(stage(&reconciled(observed)), Some(Stage::Rewriting));
@@ -184,7 +184,7 @@ fn the_manager_reaches_the_peer_port_only_while_the_quorum_is_lost() {
 /// A new cluster on these PVCs of a former one. Its pods run, and only the last of these members answers.
 fn on_kept_claims(spec: &str, kept: &[usize]) -> Observed {
     let mut observed = later(exposed(with_keys(with_spec(spec))), 3600);
-    observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
     observed.claims = kept.iter().map(|ordinal| settled(ETCD).claims[*ordinal].clone()).collect();
     let mut observed = running(reconciled(observed));
     observed.pods.clear();

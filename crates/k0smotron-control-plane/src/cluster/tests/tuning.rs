@@ -35,7 +35,7 @@ fn with_other_flags(observed: Observed) -> Observed {
 fn a_new_cluster_with_shared_binaries_is_tuned_from_its_first_pod_and_waits_only_for_managed_etcd() {
     for (spec, waits) in [(SQLITE, false), (ETCD, true)] {
         let first = reconciled(new(spec));
-        assert!(first.origin.is_tuned());
+        assert!(first.metadata.is_tuned());
         assert_eq!([COLLECTOR, WAIT].map(|it| template(&first).contains(it)), [true, waits], "{spec}");
         assert_eq!(template(&started(first.clone())), template(&first));
     }
@@ -54,10 +54,10 @@ fn the_choice_outlasts_the_flag_a_change_of_the_spec_and_the_stateful_set() {
 #[test]
 fn a_new_cluster_can_opt_out() {
     let mut observed = new(SQLITE);
-    observed.origin.annotations.insert(TUNED.into(), "false".into());
+    observed.metadata.annotations.insert(TUNED.into(), "false".into());
     let observed = started(observed);
     assert!(!template(&observed).contains(COLLECTOR));
-    assert_eq!(observed.origin.annotations[TUNED], "false");
+    assert_eq!(observed.metadata.annotations[TUNED], "false");
 }
 
 #[test]
@@ -66,14 +66,14 @@ fn an_existing_cluster_is_not_tuned_even_when_it_gets_shared_binaries() {
     assert!(!template(&observed).contains(COLLECTOR));
     let restricted = format!("{ETCD}\npodSecurity: Restricted");
     let observed = changed(with_shared_binaries(settled(ETCD)), &restricted);
-    assert!(observed.origin.unpacked_image().is_some() && !observed.origin.is_tuned());
+    assert!(observed.metadata.unpacked_image().is_some() && !observed.metadata.is_tuned());
 }
 
 #[test]
 fn an_existing_cluster_that_opts_in_is_tuned_when_its_pods_restart_anyway() {
     let mut observed = disposable(SQLITE);
     let before = template(&observed).to_owned();
-    observed.origin.annotations.insert(TUNED.into(), "true".into());
+    observed.metadata.annotations.insert(TUNED.into(), "true".into());
     let observed = reconciled(observed);
     assert_eq!(template(&observed), before);
     assert!(template(&with_other_flags(observed)).contains(COLLECTOR));

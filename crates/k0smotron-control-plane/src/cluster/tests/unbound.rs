@@ -99,7 +99,7 @@ fn h176_a_refused_pvc_is_quoted_and_gets_the_labels_that_cluster_and_pods_share(
     let labelled = "storage: {etcd: {podTemplate: {metadata: {labels: {team: a, pods: b, app.kubernetes.io/instance: c}}}}}";
     let mut observed = stuck(labelled, CLAIM, labelled);
     let labels = [("team", "a"), ("cluster-only", "b"), ("app.kubernetes.io/instance", "c")];
-    observed.origin.labels.extend(labels.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    observed.metadata.labels.extend(labels.map(|(key, value)| (key.to_owned(), value.to_owned())));
     assert!(deleted(&observed).is_empty(), "a PVC that was admitted needs no label");
 
     observed.claims.clear();

@@ -47,7 +47,11 @@ fn a_new_cluster_gets_it_unless_it_has_its_own_image_or_an_older_version() {
     ] {
         let observed = started(new(spec));
         assert_eq!(image(&observed), format!("{repository}:{tag}"), "{spec}");
-        assert_eq!(observed.origin.unpacked_image(), (repository == UNPACKED).then_some(UNPACKED), "{spec}");
+        assert_eq!(
+            observed.metadata.unpacked_image(),
+            (repository == UNPACKED).then_some(UNPACKED),
+            "{spec}"
+        );
     }
 }
 
@@ -79,8 +83,8 @@ fn no_setting_changes_an_existing_cluster_even_if_its_stateful_set_is_deleted() 
             let mut observed = with_setting(existing.clone(), setting);
             assert_eq!(template(observed.clone()), before, "{setting:?}");
             assert_eq!(
-                reconciled(observed.clone()).origin.unpacked_image(),
-                existing.origin.unpacked_image()
+                reconciled(observed.clone()).metadata.unpacked_image(),
+                existing.metadata.unpacked_image()
             );
             (observed.control_plane, observed.pods) = (None, Vec::new());
             assert_eq!(image(&reconciled(observed)), image(&existing), "{setting:?}");
@@ -100,7 +104,7 @@ fn an_update_stays_in_its_repository() {
 #[test]
 fn a_rollback_to_a_version_that_cannot_be_unpacked_gets_the_official_image() {
     let mut observed = with_setting(started(new(SQLITE)), None);
-    observed.origin.annotations.insert("k0smotron.io/allow-downgrade".into(), "v1.35.7+k0s.0".into());
+    observed.metadata.annotations.insert("k0smotron.io/allow-downgrade".into(), "v1.35.7+k0s.0".into());
     let observed =
         changed(observed, "version: v1.35.7+k0s.0\nstorage: {type: kine}\npersistence: {type: emptyDir}");
     assert_eq!(image(&observed), format!("{OFFICIAL}:v1.35.7-k0s.0"));

@@ -151,7 +151,7 @@ fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
     let mut observed = settled(&with_database_on("hostPath: {path: /misspelt}"));
     observed.pods[0].fact.ready_since = None;
     observed.secrets.retain(|secret| !["one-kubeconfig", "kmc-one-accepted-spec"].contains(&&*secret.name));
-    observed.origin.annotations.clear();
+    observed.metadata.annotations.clear();
     assert!(is_followed(observed, &with_database_on("hostPath: {path: /a}")));
 }
 

@@ -18,7 +18,7 @@ use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::facts::{
     ClaimFact, ConfigMapFact, Object, PodFact, SecretFact, ServiceFact, SetFact, config_secret,
 };
-use crate::cluster::model::labels::{CLUSTER_UID, Origin};
+use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata};
 use crate::cluster::model::names::Names;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
@@ -37,7 +37,7 @@ pub fn created(yaml: &str) -> Observed {
     Observed {
         now: noon(),
         operator: Operator::default(),
-        origin: Origin {
+        metadata: ClusterMetadata {
             name: cluster.name_any(),
             namespace: "ns".to_owned(),
             uid: "uid-1".to_owned(),
@@ -63,7 +63,7 @@ pub fn with_spec(spec: &str) -> Observed {
 }
 
 pub fn desired(observed: &Observed) -> Desired<'_> {
-    Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap()
+    Desired::of(observed.metadata.clone(), &observed.spec, &Running::default(), &observed.operator).unwrap()
 }
 
 pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> {
@@ -72,12 +72,12 @@ pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> 
         uid: format!("uid-of-{name}"),
         created: Some(observed.now),
         labels: [
-            (CLUSTER_UID.to_owned(), observed.origin.uid.clone()),
-            ("cluster".to_owned(), observed.origin.name.clone()),
+            (CLUSTER_UID.to_owned(), observed.metadata.uid.clone()),
+            ("cluster".to_owned(), observed.metadata.name.clone()),
         ]
         .into(),
-        controller: Some(observed.origin.uid.clone()),
-        cluster: Some(observed.origin.name.clone()),
+        controller: Some(observed.metadata.uid.clone()),
+        cluster: Some(observed.metadata.name.clone()),
         fact,
         ..Object::default()
     }
@@ -121,13 +121,13 @@ pub fn with_keys(mut observed: Observed) -> Observed {
             };
             let mut secret = named(&observed, &name, fact);
             let purpose =
-                certificate.issued_for(&desired, &format!("digest of {}-etcd", observed.origin.name));
+                certificate.issued_for(&desired, &format!("digest of {}-etcd", observed.metadata.name));
             secret.annotations.insert(ISSUED_FOR.to_owned(), issued(&purpose, "d"));
             secrets.push(secret);
         }
     }
     secrets.extend(
-        crate::cluster::objects::nats::secret_name(&observed.spec, &observed.origin.name)
+        crate::cluster::objects::nats::secret_name(&observed.spec, &observed.metadata.name)
             .map(|name| named(&observed, &name, SecretFact::default())),
     );
     observed.secrets.extend(secrets);
@@ -181,12 +181,12 @@ pub fn after(mut observed: Observed, plan: &ClusterPlan) -> Observed {
                 observed.secrets.push(secret);
             }
             Effect::Patch { what, patch, .. } if what.resource.kind == "Cluster" => {
-                let mut origin = json!(observed.origin);
+                let mut metadata = json!(observed.metadata);
                 for (map, changes) in patch["metadata"].as_object().unwrap() {
-                    origin[map].as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+                    metadata[map].as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
                 }
-                observed.origin =
-                    serde_json::from_value(crate::cluster::model::labels::clean(origin)).unwrap();
+                observed.metadata =
+                    serde_json::from_value(crate::cluster::model::labels::clean(metadata)).unwrap();
             }
             Effect::Patch { what, patch, .. }
                 if let Some(mark) = patch["metadata"]["annotations"][DATA_MARK].as_str() =>
@@ -195,14 +195,17 @@ pub fn after(mut observed: Observed, plan: &ClusterPlan) -> Observed {
                 claim.annotations.insert(DATA_MARK.to_owned(), mark.to_owned());
             }
             Effect::Act(Action::RecordSpec) => {
-                let name = Names::new(&observed.origin.name).accepted_spec();
+                let name = Names::new(&observed.metadata.name).accepted_spec();
                 let fact = SecretFact { digest: accepted::digest(&observed.spec), ..SecretFact::default() };
                 observed.secrets.retain(|secret| secret.name != name);
                 observed.secrets.push(named(&observed, &name, fact));
             }
             Effect::Act(Action::WriteKubeconfig) => {
-                let secret =
-                    named(&observed, &format!("{}-kubeconfig", observed.origin.name), SecretFact::default());
+                let secret = named(
+                    &observed,
+                    &format!("{}-kubeconfig", observed.metadata.name),
+                    SecretFact::default(),
+                );
                 observed.secrets.push(secret);
             }
             _ => {}

@@ -132,7 +132,7 @@ fn choose<'a>(
 /// when the Service gets a new address.
 pub fn kubeconfig_server(desired: &Desired<'_>, endpoint: &Endpoint) -> String {
     if desired.spec.is_internal() {
-        format!("https://{}.{}.svc:{}", desired.service_name(), desired.origin.namespace, endpoint.port)
+        format!("https://{}.{}.svc:{}", desired.service_name(), desired.metadata.namespace, endpoint.port)
     } else {
         format!("https://{}", endpoint.host_and_port())
     }

@@ -33,7 +33,7 @@ pub fn target(observed: &Observed) -> &HostedControlPlaneSpec {
 pub fn settings(observed: &Observed) -> String {
     let spec = target(observed);
     let mut all =
-        vec![json!(spec.ingress), json!(spec.gateway), json!(observed.origin.service_annotations())];
+        vec![json!(spec.ingress), json!(spec.gateway), json!(observed.metadata.service_annotations())];
     let of_routes =
         spec.patches.iter().filter(|patch| ["Ingress", TLS_ROUTE.1].contains(&&*patch.target.kind));
     all.extend(of_routes.map(|patch| json!(patch)));
@@ -55,7 +55,7 @@ pub fn why_not_move(observed: &Observed) -> Option<String> {
     }
     let verified =
         observed.routes.attempt.as_ref().map_or_else(|| was_verified(observed), |last| last.again.is_none());
-    if verified || observed.origin.annotations.get(SKIP_CHECK).is_some_and(|value| value == "true") {
+    if verified || observed.metadata.annotations.get(SKIP_CHECK).is_some_and(|value| value == "true") {
         return None;
     }
     let address = format!("{}:{}", routing.api_host, routing.port);

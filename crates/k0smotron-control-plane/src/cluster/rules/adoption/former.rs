@@ -4,23 +4,27 @@
 //! finds the CAs, the kubeconfig and the pods of the former one. If it used them, it would lose them a moment later.
 
 use crate::cluster::model::facts::Object;
-use crate::cluster::model::labels::{CLUSTER_UID, Origin};
+use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::ownership::Ownership;
 
 /// Removes these objects from the observation, so that no decision uses them, and lists them in [`Observed::former`].
 pub fn set_aside(observed: &mut Observed) {
-    let origin = &observed.origin;
+    let metadata = &observed.metadata;
     let mut left = Vec::new();
     for set in [&mut observed.control_plane, &mut observed.etcd] {
-        if let Some(former) = set.take_if(|set| controlled_by_former(set, origin)) {
+        if let Some(former) = set.take_if(|set| controlled_by_former(set, metadata)) {
             left.push(format!("StatefulSet {}", former.name));
         }
     }
-    left.extend(drop_former(&mut observed.secrets, "Secret", |secret| controlled_by_former(secret, origin)));
-    left.extend(drop_former(&mut observed.config_maps, "ConfigMap", |map| controlled_by_former(map, origin)));
+    left.extend(drop_former(&mut observed.secrets, "Secret", |secret| {
+        controlled_by_former(secret, metadata)
+    }));
+    left.extend(drop_former(&mut observed.config_maps, "ConfigMap", |map| {
+        controlled_by_former(map, metadata)
+    }));
     left.extend(drop_former(&mut observed.services, "Service", |service| {
-        controlled_by_former(service, origin)
+        controlled_by_former(service, metadata)
     }));
 
     let sets: Vec<_> =
@@ -33,13 +37,13 @@ pub fn set_aside(observed: &mut Observed) {
     // PVCs that are not being deleted stay in the observation: garbage collection leaves them, and users may want their
     // data.
     left.extend(drop_former(&mut observed.claims, "PersistentVolumeClaim", |claim| {
-        claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(|label| *label != origin.uid)
+        claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(|label| *label != metadata.uid)
     }));
     observed.former = left;
 }
 
-fn controlled_by_former<F>(object: &Object<F>, origin: &Origin) -> bool {
-    origin.ownership(object) == Ownership::FormerCluster
+fn controlled_by_former<F>(object: &Object<F>, metadata: &ClusterMetadata) -> bool {
+    metadata.ownership(object) == Ownership::FormerCluster
 }
 
 /// Returns kind and name of each.

@@ -31,7 +31,7 @@ pub fn text(observed: &Observed) -> Option<String> {
         former_external_addresses: status.former_external_addresses.clone(),
         version: status.version.clone(),
         highest_version: status.highest_version.clone(),
-        storage: observed.storage().identity(&observed.origin, observed.spec.effective_replicas()),
+        storage: observed.storage().identity(&observed.metadata, observed.spec.effective_replicas()),
         etcd_endpoints: etcd_endpoints(observed).to_vec(),
     };
     serde_json::to_string(&handover).ok()
@@ -54,7 +54,7 @@ pub fn other_storage(observed: &Observed) -> Option<String> {
     if is_elsewhere {
         return Some(format!("{recorded} at {}", urls.join(", ")));
     }
-    (recorded != observed.storage().identity(&observed.origin, observed.spec.effective_replicas()))
+    (recorded != observed.storage().identity(&observed.metadata, observed.spec.effective_replicas()))
         .then_some(recorded)
 }
 

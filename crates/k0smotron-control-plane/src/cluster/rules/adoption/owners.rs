@@ -25,15 +25,17 @@ const QUIET: SignedDuration = SignedDuration::from_secs(30);
 pub fn predecessors(observed: &Observed) -> Vec<&str> {
     let witnesses =
         observed.witnesses().map(|it| it as &AnyObject).chain(Kind::StatefulSet.observed(observed));
-    let inherited = witnesses.filter(|it| observed.origin.ownership(it) == Ownership::Inherited);
+    let inherited = witnesses.filter(|it| observed.metadata.ownership(it) == Ownership::Inherited);
     let uids = inherited.filter_map(|it| Some(it.labels.get(CLUSTER_UID)?.as_str()));
     let uids = uids.chain(observed.data_record().and_then(|record| record.stopped_by.as_deref()));
-    uids.chain(observed.origin.served().map(|it| it.uid)).filter(|uid| *uid != observed.origin.uid).collect()
+    uids.chain(observed.metadata.served().map(|it| it.uid))
+        .filter(|uid| *uid != observed.metadata.uid)
+        .collect()
 }
 
 /// Whether a PVC has the label of one of them.
 pub fn is_restored(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
-    !observed.origin.has_labelled(claim)
+    !observed.metadata.has_labelled(claim)
         && claim.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors(observed).contains(&&**uid))
 }
 
@@ -42,7 +44,7 @@ pub fn quiet_at(observed: &Observed) -> Option<Timestamp> {
     predecessors(observed).first()?;
     let all = Kind::ALL.into_iter().flat_map(|kind| kind.observed(observed));
     let newest = all
-        .filter(|it| observed.origin.ownership(it) == Ownership::Inherited)
+        .filter(|it| observed.metadata.ownership(it) == Ownership::Inherited)
         .filter_map(|it| it.created)
         .max();
     let latest =
@@ -65,7 +67,7 @@ pub fn awaited(observed: &Observed, desired: &Desired<'_>, record: Option<&Recor
     if is_back && is_recent && count(labelled.len()) < replicas {
         return Some("waiting for the other PVCs to be restored".to_owned());
     }
-    predecessors(observed).first().filter(|_| !observed.origin.starts_empty())?;
+    predecessors(observed).first().filter(|_| !observed.metadata.starts_empty())?;
     let is_absent = |item: &Item| item.kind.observed(observed).iter().all(|object| object.name != item.name);
     let absent: Vec<_> = inventory::needed(desired).filter(is_absent).collect();
     if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
@@ -87,12 +89,12 @@ pub fn awaited(observed: &Observed, desired: &Desired<'_>, record: Option<&Recor
 
 /// The patches that make the objects its own again. Those that show the predecessor come after PVCs and CAs.
 pub fn patches<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect<Action>> {
-    let (origin, predecessors) = (&observed.origin, predecessors(observed));
-    let labels = json!({CLUSTER_UID: origin.uid});
-    let patch = |what, version: &str, metadata: Value| Effect::Patch {
+    let (metadata, predecessors) = (&observed.metadata, predecessors(observed));
+    let labels = json!({CLUSTER_UID: metadata.uid});
+    let patch = |what, version: &str, change: Value| Effect::Patch {
         what,
         guard: Guard::Version(version.to_owned()),
-        patch: json!({"metadata": metadata}),
+        patch: json!({"metadata": change}),
     };
     let mut effects = Vec::new();
     let are_outdated = copies::are_in_bucket(observed);
@@ -101,21 +103,21 @@ pub fn patches<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect
         .iter()
         .filter(|claim| !are_outdated && !claim.deleting && is_restored(observed, claim))
     {
-        let what = ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &claim.name);
+        let what = ObjectId::of::<PersistentVolumeClaim>(&metadata.namespace, &claim.name);
         effects.push(patch(what, &claim.version, json!({"labels": labels})));
     }
     // Budgets are applied or deleted in each reconcile, whoever has left them.
     for item in inventory::all(desired).into_iter().filter(|item| item.kind != Kind::PodDisruptionBudget) {
         for object in item.kind.observed(observed).into_iter().filter(|it| item.is(it) && !it.deleting) {
-            let owner = origin.owner(&object.name);
-            let is_due = match origin.ownership(object) {
+            let owner = metadata.owner(&object.name);
+            let is_due = match metadata.ownership(object) {
                 // Go 1.10 names its owner in v1beta1, which is corrected when the object is next applied.
-                Ownership::Ours if origin.go.is_some() && observed.sets().any(go_template::is_in) => false,
+                Ownership::Ours if metadata.go.is_some() && observed.sets().any(go_template::is_in) => false,
                 Ownership::Ours => Tie::of(&object.owners, &owner) == Tie::Outdated,
                 // Unless all objects have lost their owners, a user wants the CA to outlive the cluster.
                 Ownership::Orphaned => {
                     item.part != Part::Ca
-                        || observed.witnesses().any(|it| origin.ownership(it) == Ownership::Orphaned)
+                        || observed.witnesses().any(|it| metadata.ownership(it) == Ownership::Orphaned)
                 }
                 // A user may have kept it from another cluster, and it must outlive this one too.
                 Ownership::Inherited if item.part == Part::Ca => {
@@ -127,8 +129,8 @@ pub fn patches<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect
             if is_due {
                 let owners: Vec<_> =
                     object.owners.iter().filter(|it| it.uid != owner.uid).chain([&owner]).collect();
-                let metadata = json!({"labels": labels, "ownerReferences": owners});
-                effects.push(patch(item.kind.id(&origin.namespace, &object.name), &object.version, metadata));
+                let change = json!({"labels": labels, "ownerReferences": owners});
+                effects.push(patch(item.kind.id(&metadata.namespace, &object.name), &object.version, change));
             }
         }
     }

@@ -24,12 +24,12 @@ pub fn root_owner(observed: &Observed) -> Option<&Object<ConfigMapFact>> {
 pub fn own_root_owner(observed: &Observed) -> Option<String> {
     let root = root_owner(observed)?;
     let holder = root.labels.get(CLUSTER_UID)?;
-    let names_it = |annotation| observed.origin.annotations.get(annotation) == Some(holder);
+    let names_it = |annotation| observed.metadata.annotations.get(annotation) == Some(holder);
     // Unlike tools for backups, clusterctl gives the objects that it moves their new owner.
     let was_moved = names_it(HOSTED_AS)
         && observed
             .secret(&observed.names().accepted_spec())
-            .is_some_and(|record| record.controller.as_ref() == Some(&observed.origin.uid));
+            .is_some_and(|record| record.controller.as_ref() == Some(&observed.metadata.uid));
     let succeeds = !observed.deleting && (was_moved || names_it(TAKE_OVER));
-    (*holder == observed.origin.uid || succeeds).then(|| root.uid.clone())
+    (*holder == observed.metadata.uid || succeeds).then(|| root.uid.clone())
 }

@@ -13,7 +13,7 @@ impl Observed {
     /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
     /// wait for the manager, so it may have removed the owner references and then its finalizer.
     pub(crate) fn orphans(&self) -> bool {
-        let is_orphaned = |secret| self.origin.ownership(secret) == Ownership::Orphaned;
+        let is_orphaned = |secret| self.metadata.ownership(secret) == Ownership::Orphaned;
         // Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
         // After a move their label has the former uid.
         let elsewhere = match accepted::record_of(self) {
@@ -21,7 +21,7 @@ impl Observed {
             None => self.secret(&self.names().secret("kubeconfig")).is_some_and(is_orphaned),
         };
         self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
-            || self.sets().any(|set| self.origin.ownership(set) == Ownership::Orphaned)
+            || self.sets().any(|set| self.metadata.ownership(set) == Ownership::Orphaned)
             || replacement::confirmed_record(self).is_some_and(is_orphaned)
             || (self.hosting != Hosting::Here && elsewhere)
     }
@@ -38,13 +38,13 @@ impl Observed {
         names
             .into_iter()
             .filter_map(|name| self.secret(&name))
-            .filter(|it| self.origin.ownership(it).is_generated())
+            .filter(|it| self.metadata.ownership(it).is_generated())
     }
 
     /// Whether a pod is or has been Ready.
     pub(crate) fn has_served(&self) -> bool {
         self.ready() > 0
-            || self.origin.served().is_some()
+            || self.metadata.served().is_some()
             || self.status.version.is_some()
             || self.secret(&self.names().secret("kubeconfig")).is_some()
     }

@@ -45,7 +45,7 @@ pub fn start(observed: &Observed) -> Option<Timestamp> {
         observed.storage().runs_etcd() && !mode::is_down(observed) && !go_template::has_cron_job(observed);
     let schedule = observed.spec.defragmentation_times().filter(|_| runs)?.ok()?;
     let last = observed.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
-    let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&observed.origin.uid));
+    let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&observed.metadata.uid));
     let share = f64::from(u16::from_be_bytes([first, second])) / 65536.0;
     let mut after = last.or(observed.created).max(observed.now.checked_sub(SPREAD + LATEST).ok())?;
     loop {

@@ -41,7 +41,8 @@ pub fn for_member_list(observed: &Observed) -> Option<Desired<'_>> {
         .ready_since
         .filter(|_| observed.storage().runs_etcd() && !mode::is_down(observed))?;
     let desired =
-        Desired::of(observed.origin.clone(), &observed.spec, &Running::default(), &observed.operator).ok()?;
+        Desired::of(observed.metadata.clone(), &observed.spec, &Running::default(), &observed.operator)
+            .ok()?;
     let restarting = observed.etcd.as_ref().is_some_and(|set| {
         let outdated = observed.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision);
         let grows = |growth: &Growth<'_>| growth.set().name == set.name && !growth.restarts().is_empty();

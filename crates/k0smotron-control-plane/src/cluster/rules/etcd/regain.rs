@@ -49,7 +49,7 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
         return step(QuorumStep::DeletePod(pod.name.clone()));
     }
     let Some(recovery) = recovery else {
-        observed.origin.annotations.get(RECOVER_ETCD)?;
+        observed.metadata.annotations.get(RECOVER_ETCD)?;
         return step(
             offer.and_then(|it| confirmed(observed, it)).map_or(QuorumStep::Withdraw, QuorumStep::Begin),
         );
@@ -117,8 +117,10 @@ pub fn holds_members(observed: &Observed) -> bool {
 
 /// The recovery that the user has asked for. The confirmation fits only the data that the user has been shown.
 fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecovery> {
-    let confirmation =
-        offer.confirmation.clone().filter(|it| observed.origin.annotations.get(RECOVER_ETCD) == Some(it))?;
+    let confirmation = offer
+        .confirmation
+        .clone()
+        .filter(|it| observed.metadata.annotations.get(RECOVER_ETCD) == Some(it))?;
     let survivor = offer.members.iter().find(|it| Some(&it.name) == offer.survivor.as_ref())?;
     Some(QuorumRecovery {
         stage: Stage::Checking,
@@ -132,7 +134,7 @@ fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecover
 
 fn is_cancelled(observed: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
     let has_volume = observed.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
-    let is_desired = observed.origin.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
+    let is_desired = observed.metadata.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
         && lacks_quorum(observed, record)
         && deleted::of(observed).is_none();
     !has_volume || (recovery.stage == Stage::Checking && !is_desired)

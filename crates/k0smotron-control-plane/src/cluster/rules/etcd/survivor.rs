@@ -73,7 +73,7 @@ pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -
     };
     let confirmation = survivor.as_ref().ok().map(|it| {
         let claim = observed.etcd_claim(&it.name).map(|claim| &claim.uid);
-        digest(&json!([observed.origin.uid, record.cluster, claim, it.revision]))[..10].to_owned()
+        digest(&json!([observed.metadata.uid, record.cluster, claim, it.revision]))[..10].to_owned()
     });
     let (survivor, refusal) = (survivor.as_ref().ok().map(|it| it.name.clone()), survivor.err());
     Some(RecoveryOffer { members, survivor, confirmation, refusal })

@@ -35,7 +35,7 @@ pub fn inputs(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>)
     spec.storage.get_or_insert_default().etcd.get_or_insert_default().image = None;
     let plain = Desired { spec: &spec, ..desired.clone() };
     let own = if set.name == desired.names.etcd() {
-        let replaced = observed.origin.annotations.get("k0smotron.io/replace-etcd-member");
+        let replaced = observed.metadata.annotations.get("k0smotron.io/replace-etcd-member");
         json!([inputs::etcd(&plain), desired.etcd_image, spec.etcd_replicas(), replaced])
     } else {
         json!([inputs::control_plane(&plain, observed.source.digest()), desired.image])
@@ -97,7 +97,7 @@ fn harm(desired: &Desired<'_>) -> Option<String> {
             "new pods reach etcd only if the certificate in Secret {} has the name {}.{}.svc",
             desired.certificate_secret(CertificateType::EtcdServer),
             desired.names.etcd_clients(),
-            desired.origin.namespace
+            desired.metadata.namespace
         ))
     } else {
         None
@@ -109,7 +109,7 @@ pub fn pending(observed: &Observed, desired: &Desired<'_>, conversion: &Conversi
     let remedy = |prefix: &str| {
         format!(
             "kubectl annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={prefix}$(date +%s)",
-            observed.origin.namespace, observed.origin.name
+            observed.metadata.namespace, observed.metadata.name
         )
     };
     if let Conversion::NeedsConsent(harm) = conversion {

@@ -36,7 +36,7 @@ pub fn is_in_etcd(observed: &Observed) -> bool {
 /// Whether a control plane pod has Go's template, or may get it.
 pub fn has_go_pods(observed: &Observed) -> bool {
     let has_go_template = |set: &Object<SetFact>| set.fact.go.as_ref().is_some_and(|go| go.has_go_template);
-    observed.origin.go.is_some()
+    observed.metadata.go.is_some()
         && (observed.control_plane.as_ref().is_some_and(|set| is_in(set) || has_go_template(set))
             || observed.pods.iter().any(|pod| pod.fact.config.is_none()))
 }
@@ -106,13 +106,13 @@ pub fn cron_job_ends(observed: &Observed) -> bool {
 
 /// The objects that only Go's pods have used, once the last of these is gone.
 pub fn leftovers(observed: &Observed) -> Vec<&Object<ConfigMapFact>> {
-    if observed.origin.go.is_none() || has_go_pods(observed) {
+    if observed.metadata.go.is_none() || has_go_pods(observed) {
         return Vec::new();
     }
-    let names = hosted::leftovers(&observed.origin.name).map(|name| names::label(&name));
+    let names = hosted::leftovers(&observed.metadata.name).map(|name| names::label(&name));
     observed
         .config_maps
         .iter()
-        .filter(|it| names.contains(&it.name) && !it.deleting && observed.origin.controls(it))
+        .filter(|it| names.contains(&it.name) && !it.deleting && observed.metadata.controls(it))
         .collect()
 }

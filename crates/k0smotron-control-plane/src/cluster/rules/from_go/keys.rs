@@ -27,7 +27,7 @@ const NOTICE: SignedDuration = SignedDuration::from_hours(60 * 24);
 /// our client Service, and etcd must have loaded the new one before a conversion. `cas` is the digest of the CAs.
 pub fn stays(desired: &Desired<'_>, certificate: EtcdCertificate, cas: Option<&str>) -> bool {
     certificate != EtcdCertificate::EtcdServer
-        && desired.origin.go.as_ref().is_some_and(|go| have_same_cas(go, cas))
+        && desired.metadata.go.as_ref().is_some_and(|go| have_same_cas(go, cas))
 }
 
 /// Whether the CAs are still those with which Go has issued its certificates. `cas` is their digest.
@@ -62,10 +62,10 @@ pub fn expiry(observed: &Observed, desired: &Desired<'_>) -> Expiry {
 
 /// The state of Go's kubeconfig, if it stays until half of its lifetime is over.
 pub fn kubeconfig(observed: &Observed, cas: Option<&str>, server: &str) -> Option<KubeconfigState> {
-    let go = observed.origin.go.as_ref()?;
+    let go = observed.metadata.go.as_ref()?;
     let found = observed.secret(&observed.names().secret("kubeconfig"))?;
     let metadata = observed.spec.kubeconfig_secret_metadata.iter();
-    let stays = observed.origin.controls(found)
+    let stays = observed.metadata.controls(found)
         && found.annotation(ISSUED_FOR).is_none()
         && have_same_cas(go, cas)
         && observed.spec.kubeconfig.is_none()

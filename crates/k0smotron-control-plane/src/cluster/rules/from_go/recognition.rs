@@ -12,7 +12,7 @@ use crate::cluster::rules::adoption::root_owner::root_owner;
 /// The StatefulSets of this cluster that Go has managed last, unless the cluster is being deleted.
 pub fn unclaimed(observed: &Observed) -> impl Iterator<Item = &Object<SetFact>> {
     let belongs = |set: &Object<SetFact>| {
-        observed.origin.ownership(set).is_writable()
+        observed.metadata.ownership(set).is_writable()
             || root_owner(observed).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
     };
     let is_unclaimed = |set: &Object<SetFact>| {
@@ -49,7 +49,7 @@ pub fn obstacle(observed: &Observed) -> Option<Obstacle> {
 
 /// The StatefulSets of the control plane and of etcd, unless a cluster of another name controls them.
 fn own_sets(observed: &Observed) -> [Option<&Object<SetFact>>; 2] {
-    let is_own = |set: &&Object<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.origin.name);
+    let is_own = |set: &&Object<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.metadata.name);
     [&observed.control_plane, &observed.etcd].map(|set| set.as_ref().filter(is_own))
 }
 
@@ -80,7 +80,7 @@ pub fn forget(observed: &mut Observed) {
         observed.forgotten.insert(set.name.clone(), former);
     }
     observed.status.external_address = None;
-    if let Some(go) = &mut observed.origin.go {
+    if let Some(go) = &mut observed.metadata.go {
         go.authorities = None;
     }
 }

@@ -106,7 +106,7 @@ pub fn blocked_drain(observed: &Observed) -> Option<String> {
         ));
     }
     let (pod, LocalData { node, has_alternative, .. }) = draining(observed)?;
-    let (namespace, name) = (&observed.origin.namespace, &observed.origin.name);
+    let (namespace, name) = (&observed.metadata.namespace, &observed.metadata.name);
     // No budget protects a pod that is Pending.
     if set(observed).pods(observed).iter().all(|it| it.name != *pod || it.fact.is_unschedulable()) {
         return Some(format!(

@@ -28,7 +28,7 @@ pub fn effects<Action>(
         candidates[usize::from(desired.runs_etcd())].0 =
             policies::budget_of_only_copy(desired, only_copy::removed(observed));
     }
-    let is_ours = |budget: &&Object<BudgetFact>| observed.origin.ownership(budget).is_generated();
+    let is_ours = |budget: &&Object<BudgetFact>| observed.metadata.ownership(budget).is_generated();
     let needed = candidates.into_iter().filter_map(|(object, template)| {
         let (object, template) = (object?, template?);
         let mut others = observed.budgets.iter().filter(|budget| !is_ours(budget));
@@ -42,7 +42,7 @@ pub fn effects<Action>(
             !budget.deleting && needed.iter().all(|object| object.name_any() != budget.name)
         });
     let delete = |budget: &Object<BudgetFact>| Effect::Delete {
-        what: ObjectId::of::<PodDisruptionBudget>(&observed.origin.namespace, &budget.name),
+        what: ObjectId::of::<PodDisruptionBudget>(&observed.metadata.namespace, &budget.name),
         uid: budget.uid.clone(),
     };
     let deletions: Vec<_> = unneeded.map(delete).collect();

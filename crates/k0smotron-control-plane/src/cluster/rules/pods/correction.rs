@@ -28,7 +28,7 @@ fn due(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> Opt
         && observed.has_served()
         && current.clone().any(|pod| {
             pod.fact.unready_since.is_some()
-                || observed.origin.served().is_none_or(|served| served.pod == pod.uid)
+                || observed.metadata.served().is_none_or(|served| served.pod == pod.uid)
         });
     if loses_data || current.clone().any(|pod| pod.fact.ready_since.is_some()) {
         return None;

@@ -71,5 +71,5 @@ pub fn data_source(observed: &Observed) -> Option<String> {
         .source
         .digest()
         .filter(|_| observed.storage().has_data_source() && !observed.storage().is_in_pod())?;
-    Some(digest(&json!([observed.origin.namespace, observed.origin.name, source])))
+    Some(digest(&json!([observed.metadata.namespace, observed.metadata.name, source])))
 }

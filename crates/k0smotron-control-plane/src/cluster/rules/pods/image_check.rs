@@ -51,7 +51,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>, template: &Template) -> Op
     let switches = observed.spec.is_restricted() && !restricted::is_in(live);
     let is_untried = switches || live.fact.image().as_deref() != Some(image);
     // A mistyped version lacks the official image too.
-    let has_given_way = observed.origin.annotations.contains_key(MISSING_IMAGE);
+    let has_given_way = observed.metadata.annotations.contains_key(MISSING_IMAGE);
     if !is_untried || !(has_given_way || is_own_build(observed, image)) {
         return None;
     }
@@ -76,7 +76,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>, template: &Template) -> Op
 
 /// Whether the image is the recommended one, or must be like it.
 fn is_own_build(observed: &Observed, image: &str) -> bool {
-    let known = [observed.origin.unpacked_image(), observed.operator.unpacked_k0s_image.as_deref()];
+    let known = [observed.metadata.unpacked_image(), observed.operator.unpacked_k0s_image.as_deref()];
     observed.spec.is_restricted() || known.contains(&Some(Image::of(image).name))
 }
 
@@ -128,7 +128,7 @@ pub fn gives_way(observed: &Observed, pod: &PodFact) -> bool {
     let proven = || rollback::proven_image(observed, observed.control_plane.as_ref()?);
     pod.lacks_own_image()
         && proven().as_ref() != Some(&pod.image)
-        && observed.origin.unpacked_image() == Some(Image::of(&pod.image).name)
+        && observed.metadata.unpacked_image() == Some(Image::of(&pod.image).name)
         && observed.spec.own_image().is_none()
         && !observed.spec.is_restricted()
         && !is_running(observed, &pod.image)

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::{rollback, switch};
 use crate::cluster::model::facts::{Object, SetFact};
-use crate::cluster::model::labels::Origin;
+use crate::cluster::model::labels::ClusterMetadata;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::restricted;
@@ -62,7 +62,7 @@ impl Missing<'_> {
     /// The pod as its StatefulSet would create it.
     pub fn object(&self, observed: &Observed) -> Option<DynamicObject> {
         let set = json!({
-            "metadata": {"name": self.set.name, "namespace": observed.origin.namespace},
+            "metadata": {"name": self.set.name, "namespace": observed.metadata.namespace},
             "spec": {"template": self.set.fact.template(), "volumeClaimTemplates": self.set.fact.claim_templates()},
         });
         let mut pod = preview::pod_of(&serde_json::from_value(set).ok()?)?;
@@ -132,13 +132,13 @@ impl Missing<'_> {
             let mut claim: DynamicObject = serde_json::from_value(template).ok()?;
             let name = format!("{}-{}", claim.name_any(), self.name);
             let selector = if self.is_of_etcd(observed) {
-                Origin::etcd_selector
+                ClusterMetadata::etcd_selector
             } else {
-                Origin::control_plane_selector
+                ClusterMetadata::control_plane_selector
             };
-            claim.labels_mut().extend(selector(&observed.origin));
+            claim.labels_mut().extend(selector(&observed.metadata));
             claim.types = Some(TypeMeta::resource::<PersistentVolumeClaim>());
-            claim.metadata.namespace = Some(observed.origin.namespace.clone());
+            claim.metadata.namespace = Some(observed.metadata.namespace.clone());
             claim.metadata.name = Some(name.clone());
             observed.claims.iter().all(|it| it.name != name).then_some(claim)
         })
@@ -151,7 +151,7 @@ impl Missing<'_> {
             return Some(format!(
                 "pod {} lacks its PVC {claim}; if the events of its StatefulSet show a cause that is gone, run: kubectl -n {} \
                  annotate --overwrite statefulset {} retry=$(date +%s)",
-                self.name, observed.origin.namespace, self.set.name
+                self.name, observed.metadata.namespace, self.set.name
             ));
         };
         let remedy = if why.contains("quota") || why.contains("usage per") {

@@ -134,7 +134,7 @@ pub fn proven_image(observed: &Observed, set: &Object<SetFact>) -> Option<String
 /// Whether the next template replaces an image that has never run and cannot be pulled.
 pub fn gives_up_image(observed: &Observed, set: &Object<SetFact>, next: &Value) -> bool {
     let (live, proven) = (set.fact.image(), proven_image(observed, set));
-    let is_missing = live.as_ref() == observed.origin.annotations.get(MISSING_IMAGE)
+    let is_missing = live.as_ref() == observed.metadata.annotations.get(MISSING_IMAGE)
         && proven != live
         && !live.as_ref().is_some_and(|it| image_check::is_running(observed, it));
     (is_missing || (observed.status.version.is_none() && proven.is_none()))
@@ -183,8 +183,8 @@ pub fn problem(observed: &Observed) -> Option<String> {
             "{cause}; rolled back to the last working pod template, so correct the spec. To retry it \
              unchanged, or if your correction changes the address, the CAs or the data source, run: kubectl \
              annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={}$(date +%s)",
-            observed.origin.namespace,
-            observed.origin.name,
+            observed.metadata.namespace,
+            observed.metadata.name,
             if which == Set::Etcd { "etcd/" } else { "" }
         )),
         None => failure::of(observed, which, &read::<LastGood>(which.of(observed)?, LAST_GOOD)?.body),

@@ -73,7 +73,7 @@ fn blocker(observed: &Observed, desired: &Desired<'_>) -> Option<(&'static str, 
     let served: Vec<_> =
         ready_versions(observed).chain(recorded.filter_map(|text| text.parse().ok())).collect();
     let allowed =
-        observed.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
+        observed.metadata.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
     let workload = observed.workload.as_ref().and_then(|workload| workload.yes());
     let kubelet = |(node, text): &(String, String)| {
         Some(k0s::Kubelet { node: node.clone(), version: Version::parse_lenient(text).ok()? })
@@ -176,7 +176,7 @@ fn early_patch(observed: &Observed, desired: &str, running: &[&str]) -> Option<S
     };
     let is_old = |image: &&&str| minor(image) == Some((3, from)) && patch(image).is_some_and(|it| it < first);
     let (old, tag) = (running.iter().find(is_old)?, Image::of(desired).tag?);
-    let is_allowed = observed.origin.annotations.get(ALLOW_UNSAFE_UPDATE).is_some_and(|it| it == tag);
+    let is_allowed = observed.metadata.annotations.get(ALLOW_UNSAFE_UPDATE).is_some_and(|it| it == tag);
     (!is_allowed && !has_started_above(observed, (3, from))).then(|| {
         format!(
             "etcd 3.{} {risk} {old}; set spec.storage.etcd.image to 3.{from}.{first} or a later 3.{from} first; to \

@@ -29,11 +29,11 @@ pub struct HeldUpgrade {
 
 pub fn gate(observed: &Observed) -> Gate<'_> {
     Gate {
-        namespace: &observed.origin.namespace,
-        cluster: &observed.origin.name,
+        namespace: &observed.metadata.namespace,
+        cluster: &observed.metadata.name,
         backup: observed.spec.backup.as_ref().filter(|_| observed.has_served()),
         is_covered: observed.spec.backup_source().is_ok() && observed.spec.shares_its_database(),
-        annotations: &observed.origin.annotations,
+        annotations: &observed.metadata.annotations,
         created: observed.created,
         conditions: &observed.status.conditions,
         facts: &observed.recovery.before,
@@ -129,7 +129,7 @@ fn raises(observed: &Observed, set: Set, template: &Template) -> Option<Occasion
 /// The annotation that has skipped a Snapshot, once its upgrade has begun.
 pub fn used_skip(observed: &Observed) -> Option<String> {
     // Each reconcile asks, and the images are in JSON text.
-    observed.origin.annotations.get(SKIP_SNAPSHOT)?;
+    observed.metadata.annotations.get(SKIP_SNAPSHOT)?;
     let version = |set: Set| minor(&set.of(observed)?.fact.image()?);
     gate(observed).used_skip(version(Set::ControlPlane), version(Set::Etcd)).map(str::to_owned)
 }

@@ -9,7 +9,7 @@ use crate::cluster::rules::storage::claims;
 /// Whether a PVC has the data with which the cluster runs, or has stopped.
 fn is_current(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
     let stopped_by = observed.data_record().and_then(|record| record.stopped_by.as_ref());
-    let is_ours = |uid: &String| *uid == observed.origin.uid || Some(uid) == stopped_by;
+    let is_ours = |uid: &String| *uid == observed.metadata.uid || Some(uid) == stopped_by;
     claim.fact.phase != "Lost" && !claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(is_ours)
 }
 

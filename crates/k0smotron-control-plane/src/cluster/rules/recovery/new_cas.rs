@@ -18,7 +18,7 @@ use crate::cluster::rules::pods::hibernation;
 /// The value of the annotation that replaces the present CAs.
 pub fn confirmation(observed: &Observed) -> Option<String> {
     let trusted = observed.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
-    Some(api::restore::confirmation(&observed.origin.uid, trusted, 0))
+    Some(api::restore::confirmation(&observed.metadata.uid, trusted, 0))
 }
 
 /// Whether some CAs are new already. Then no pod may start before all are.
@@ -41,7 +41,7 @@ pub fn outdated(observed: &Observed, desired: &Desired<'_>) -> Vec<CertificateTy
 
 fn is_of_user(observed: &Observed, desired: &Desired<'_>, ca: CertificateType) -> bool {
     certificates::is_named(desired, ca)
-        || observed.secret(&desired.certificate_secret(ca)).is_some_and(|it| !observed.origin.controls(it))
+        || observed.secret(&desired.certificate_secret(ca)).is_some_and(|it| !observed.metadata.controls(it))
 }
 
 fn secrets_of_user(observed: &Observed, desired: &Desired<'_>) -> Vec<String> {
@@ -106,7 +106,7 @@ fn blocker(observed: &Observed, desired: &Desired<'_>, certificates: &Certificat
 pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<Recovery> {
     let is_asked = hibernation::is_desired(observed)
         && observed
-            .origin
+            .metadata
             .annotations
             .get(REPLACE_CAS)
             .is_some_and(|it| Some(it) == confirmation(observed).as_ref());
@@ -130,7 +130,7 @@ pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certifica
 /// How to replace the CAs. A cluster without backups says so on request, so that a manager upgrade changes no status.
 pub fn offer(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<String> {
     let is_of_interest =
-        observed.origin.annotations.contains_key(REPLACE_CAS) || observed.data_record().is_some();
+        observed.metadata.annotations.contains_key(REPLACE_CAS) || observed.data_record().is_some();
     (is_of_interest && hibernation::is_desired(observed)).then(|| match blocker(observed, desired, certificates) {
         Some(first) => format!("to replace the CAs, first {first}"),
         None if lacks_digests(observed, desired) => format!(

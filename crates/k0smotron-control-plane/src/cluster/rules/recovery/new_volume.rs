@@ -53,7 +53,7 @@ pub fn claim(observed: &Observed, desired: &Desired<'_>, restore: &str) -> Dynam
     annotations.insert(volumes::ASKED.to_owned(), set["volumeClaimTemplates"].to_string());
     let (name, body) = (claims::first_with_data(desired), clean(json!({"spec": template["spec"]})));
     let mut claim =
-        desired.origin.object_with(("v1", "PersistentVolumeClaim"), &name, labels, annotations, body);
+        desired.metadata.object_with(("v1", "PersistentVolumeClaim"), &name, labels, annotations, body);
     claim.metadata.owner_references = None;
     claim
 }

@@ -90,7 +90,7 @@ impl Recovery {
         let Some(record) = observed.data_record() else { return Self::default() };
         let rules = Rules { observed, desired, record, target: request::target(observed) };
         let is_repeated =
-            |(key, value): &(&str, Option<String>)| observed.origin.annotations.get(*key) == value.as_ref();
+            |(key, value): &(&str, Option<String>)| observed.metadata.annotations.get(*key) == value.as_ref();
         let is_cancelled = record.snapshot.is_some() && record.snapshot.as_deref() != rules.target;
         let next = match record.phase {
             DataPhase::Serving | DataPhase::Starting => rules.serving(),
@@ -99,7 +99,7 @@ impl Recovery {
             DataPhase::Stopping => rules.stopping(),
             DataPhase::Stopped => rules.stopped(),
         };
-        if record.annotations(&observed.origin).iter().all(is_repeated) {
+        if record.annotations(&observed.metadata).iter().all(is_repeated) {
             next
         } else {
             next.with(DataStep::Annotate)
@@ -154,7 +154,7 @@ impl Rules<'_> {
                 snapshot: target.map(str::to_owned),
                 final_snapshot: saves.then(|| self.new_name()),
                 since: Some(observed.now),
-                stopped_by: Some(observed.origin.uid.clone()),
+                stopped_by: Some(observed.metadata.uid.clone()),
                 ..record.clone()
             })
         };
@@ -252,7 +252,7 @@ impl Rules<'_> {
             }
             // A cluster that returns to its volumes has no status, so only the Snapshot tells which version wrote them.
             None => Recovery::record(DataRecord {
-                moved_with: record.last_move(&observed.origin).map(str::to_owned),
+                moved_with: record.last_move(&observed.metadata).map(str::to_owned),
                 ..record.serving()
             }),
         }
@@ -261,7 +261,7 @@ impl Rules<'_> {
     /// What to wait for while the pods must not stop without a final Snapshot (H-91).
     fn unless_given_up(self, reason: Reason, why: &str) -> Option<Recovery> {
         let deleted = deleted::needed(self.observed)?;
-        let place = if self.observed.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
+        let place = if self.observed.metadata.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message = format!(
             "{why}; the current data is on deleted PVCs, and is lost when their pods stop. To keep the \
              data, remove the annotation {REINITIALIZE} from the control plane. To discard it, run{place}: \
@@ -304,7 +304,7 @@ impl Rules<'_> {
     /// A name that no Snapshot has had, because each is recorded first, which changes the version of the record.
     fn new_name(self) -> String {
         let unique = digest(&json!(self.observed.data_map().map(|map| [&map.uid, &map.version])));
-        format!("{}-final-{}", short(&self.observed.origin.name, 48), &unique[..8])
+        format!("{}-final-{}", short(&self.observed.metadata.name, 48), &unique[..8])
     }
 }
 

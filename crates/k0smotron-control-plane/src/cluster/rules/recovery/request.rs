@@ -31,9 +31,10 @@ pub fn keeps_down(observed: &Observed) -> bool {
 
 /// The value that confirms the next restore, and that tells its objects from those of others.
 pub fn confirmation(observed: &Observed, snapshot: &str) -> String {
-    let restores =
-        observed.data_record().map_or_else(|| DataRecord::first(&observed.origin).restores, |it| it.restores);
-    api::restore::confirmation(&observed.origin.uid, snapshot, restores)
+    let restores = observed
+        .data_record()
+        .map_or_else(|| DataRecord::first(&observed.metadata).restores, |it| it.restores);
+    api::restore::confirmation(&observed.metadata.uid, snapshot, restores)
 }
 
 /// The value that confirms it as a copy beside its original. The other one keeps the original's identity.
@@ -42,7 +43,7 @@ pub fn confirmation_of_copy(observed: &Observed, snapshot: &str) -> String {
 }
 
 fn is_confirmed_as_copy(observed: &Observed, snapshot: &str) -> bool {
-    observed.origin.annotations.get(REINITIALIZE) == Some(&confirmation_of_copy(observed, snapshot))
+    observed.metadata.annotations.get(REINITIALIZE) == Some(&confirmation_of_copy(observed, snapshot))
 }
 
 /// Whether the cluster gets the data of this Snapshot, but not its CAs (H-170).
@@ -56,7 +57,7 @@ pub fn is_copy(observed: &Observed, snapshot: &str) -> bool {
 pub fn confirmed(observed: &Observed) -> Option<&str> {
     observed.spec.snapshot_to_restore().filter(|snapshot| {
         (is_for_new_cluster(observed) && !observed.recovery.has_twin)
-            || observed.origin.annotations.get(REINITIALIZE) == Some(&confirmation(observed, snapshot))
+            || observed.metadata.annotations.get(REINITIALIZE) == Some(&confirmation(observed, snapshot))
             || is_confirmed_as_copy(observed, snapshot)
     })
 }
@@ -142,7 +143,7 @@ pub fn fit(observed: &Observed, desired: &Desired<'_>, stored: &Stored, is_copy:
     let keys = observed.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
     let (generation, sealed) = (rotation::generation(observed), observed.recovery.keyring.as_ref());
     if let Some(why) =
-        encryption::misfit(&observed.origin.name, generation, rotation::found(observed), sealed)
+        encryption::misfit(&observed.metadata.name, generation, rotation::found(observed), sealed)
     {
         return Err(why);
     }
@@ -175,7 +176,7 @@ pub fn fit(observed: &Observed, desired: &Desired<'_>, stored: &Stored, is_copy:
         }
     }
     // A pod template that is held back would keep its prefix.
-    let other_prefix = stored.etcd_prefix.as_ref().filter(|it| *it != observed.origin.etcd_prefix());
+    let other_prefix = stored.etcd_prefix.as_ref().filter(|it| *it != observed.metadata.etcd_prefix());
     match other_prefix.filter(|_| observed.control_plane.is_some()) {
         Some(other) => Err(format!("it holds the data of cluster {other}; restore it into a new cluster")),
         None => Ok(()),

@@ -144,8 +144,8 @@ impl Rules<'_> {
             )
         };
         let names: Vec<_> = claims.iter().map(|claim| &*claim.name).collect();
-        let (namespace, names) = (&self.observed.origin.namespace, names.join(" "));
-        let place = if self.observed.origin.root_owner.is_some() { " in the hosting cluster" } else { "" };
+        let (namespace, names) = (&self.observed.metadata.namespace, names.join(" "));
+        let place = if self.observed.metadata.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message =
             format!("{why} save what you need and run{place}: kubectl delete pvc -n {namespace} {names}");
         // A PVC of a user may lack the labels by which PVCs are watched.

@@ -39,7 +39,7 @@ pub(in crate::cluster) fn extent(
     next: &DynamicConfigStatus,
 ) -> Extent {
     let is_empty = desired.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && desired.spec.routing().is_none();
-    let may_have_moved = next.agent_port.is_some() || desired.origin.annotations.contains_key(RESTORES);
+    let may_have_moved = next.agent_port.is_some() || desired.metadata.annotations.contains_key(RESTORES);
     match observed.known_config() {
         Some(known) if known.digest == next.digest && known.workload_uid == next.workload_uid => {
             Extent::Konnectivity

@@ -15,16 +15,16 @@ use crate::cluster::rules::pods::surge;
 /// The spec without what Go has added, and its errors then. A spec with Go's manifests has never been valid for us, so a
 /// copy of one gets the same treatment, and no digest of our own clusters changes.
 pub fn without_go_additions(observed: &Observed) -> Option<(HostedControlPlaneSpec, Vec<ValidationError>)> {
-    let origin = &observed.origin;
-    if origin.go.is_none()
-        && !observed.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
+    let metadata = &observed.metadata;
+    if metadata.go.is_none()
+        && !observed.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &metadata.name))
     {
         return None;
     }
     let cluster_ips = || observed.services.iter().flat_map(|service| &service.fact.cluster_ips);
     let mut spec = observed.spec.clone();
     hosted::remove_sans(&mut spec, |san| cluster_ips().any(|ip| ip == san));
-    let mut spec = hosted::without_additions(&spec, &origin.namespace, &origin.name);
+    let mut spec = hosted::without_additions(&spec, &metadata.namespace, &metadata.name);
     let outside_spec =
         observed.errors.iter().filter(|error| !error.path.starts_with("spec.")).cloned().collect();
     let errors = ValidationError::merge(hosted::errors(&spec), outside_spec);

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::preview;
 use crate::cluster::model::desired::{Desired, Operator, Running, config_error};
-use crate::cluster::model::labels::Origin;
+use crate::cluster::model::labels::ClusterMetadata;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::template::NETWORK;
 use crate::cluster::objects::{config, restricted, sample, script};
@@ -82,11 +82,11 @@ pub fn desired(observed: &Observed) -> Result<Desired<'_>, Vec<ValidationError>>
         source_in_pod: observed.storage().is_in_pod(),
         is_new: !observed.has_run(),
     };
-    let mut origin = observed.origin.clone();
-    origin
+    let mut metadata = observed.metadata.clone();
+    metadata
         .annotations
         .extend(observed.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
-    let mut desired = Desired::of(origin, &observed.spec, &running, &observed.operator)?;
+    let mut desired = Desired::of(metadata, &observed.spec, &running, &observed.operator)?;
     desired.keys = observed.keyring().map(pki::KeyringFact::stamp);
     desired.mark_id = marks::id(observed);
     let mut errors = changed_network(observed, &desired).unwrap_or_default();
@@ -106,12 +106,12 @@ fn changed_network(observed: &Observed, desired: &Desired<'_>) -> Option<Vec<Val
 impl<'a> Desired<'a> {
     /// Reads a valid spec, and applies its patches to the script that starts k0s.
     pub fn of(
-        origin: Origin,
+        metadata: ClusterMetadata,
         spec: &'a HostedControlPlaneSpec,
         running: &Running<'_>,
         operator: &Operator,
     ) -> Result<Self, Vec<ValidationError>> {
-        let desired = Self::unpatched(origin, spec, running, operator)?;
+        let desired = Self::unpatched(metadata, spec, running, operator)?;
         Ok(Self { script: script::patched(&desired).map_err(|error| vec![error])?, ..desired })
     }
 }

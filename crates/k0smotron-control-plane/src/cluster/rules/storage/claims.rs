@@ -43,13 +43,13 @@ pub fn any_used(observed: &Observed) -> bool {
         claim
             .labels
             .get(CLUSTER_UID)
-            .map_or(observed.control_plane.is_some(), |uid| *uid == observed.origin.uid)
+            .map_or(observed.control_plane.is_some(), |uid| *uid == observed.metadata.uid)
     };
     observed.claims.iter().any(used)
 }
 
 fn are_reused(observed: &Observed) -> bool {
-    observed.origin.reuses_volumes()
+    observed.metadata.reuses_volumes()
 }
 
 /// Whether a cluster that has not run would start on existing data. Other PVCs with its labels are copies, which it does
@@ -69,7 +69,7 @@ pub fn bring_a_database(observed: &Observed) -> bool {
 pub fn is_blank(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
     let since = observed.etcd.as_ref().and_then(|set| set.created);
     are_reused(observed)
-        && observed.origin.served().is_none()
+        && observed.metadata.served().is_none()
         && !claim.fact.is_prefilled
         && since.is_some()
         && claim.created >= since
@@ -83,7 +83,7 @@ pub fn replaced_by_restore<'a>(
     let replicas = if desired.runs_etcd() { desired.spec.etcd_replicas() } else { 1 };
     with_data(observed).filter(move |it| {
         ordinal(&it.name) < Some(replicas)
-            || observed.origin.has_labelled(it)
+            || observed.metadata.has_labelled(it)
             || owners::is_restored(observed, it)
     })
 }
@@ -92,10 +92,10 @@ pub fn replaced_by_restore<'a>(
 /// data is this cluster's (H-36).
 pub fn is_stranger(observed: &Observed, set: &Object<SetFact>, claim: &Object<ClaimFact>) -> bool {
     let is_known = if claim.labels.contains_key(CLUSTER_UID) {
-        observed.origin.has_labelled(claim) || owners::is_restored(observed, claim)
+        observed.metadata.has_labelled(claim) || owners::is_restored(observed, claim)
     } else {
         // The Go implementation labels none.
-        observed.origin.go.is_some() || (is_unused(claim) && !claim.fact.is_prefilled)
+        observed.metadata.go.is_some() || (is_unused(claim) && !claim.fact.is_prefilled)
     };
     !is_known && !are_reused(observed) && ordinal(&claim.name) >= Some(set.fact.replicas)
 }
@@ -118,7 +118,7 @@ pub fn former_claims<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&
         return Vec::new();
     }
     let former = |claim: &&Object<ClaimFact>| {
-        !observed.origin.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(observed, claim)
+        !observed.metadata.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(observed, claim)
     };
     let of_etcd = claims_of(observed, "etcd-data", &desired.names.etcd()).filter(|_| observed.etcd.is_none());
     let without_set =
@@ -130,7 +130,7 @@ pub fn former_claims<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&
 /// streams that its cluster does not know.
 pub fn other_size_of_nats(observed: &Observed, desired: &Desired<'_>) -> Option<i32> {
     let claims = claims_of(observed, nats::CLAIM, &desired.names.control_plane());
-    let former = count(claims.filter(|claim| !observed.origin.has_labelled(claim)).count());
+    let former = count(claims.filter(|claim| !observed.metadata.has_labelled(claim)).count());
     (desired.runs_nats() && !observed.has_run() && ![0, desired.spec.effective_replicas()].contains(&former))
         .then_some(former)
 }
@@ -156,14 +156,14 @@ pub fn unlabelled<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a 
             || pods
                 .any(|pod| pod.fact.ready_since.is_some() && claim.name.ends_with(&format!("-{}", pod.name)))
     };
-    claims.retain(|claim| !claim.deleting && !observed.origin.has_labelled(claim) && has_volume(claim));
+    claims.retain(|claim| !claim.deleting && !observed.metadata.has_labelled(claim) && has_volume(claim));
     claims
 }
 
 /// The labels that the cluster passes on to its PVCs. They are written to the PVCs themselves, because selectors and claim
 /// templates cannot change (H-147). The StatefulSet has given them those of its selector.
 pub fn labels(observed: &Observed) -> BTreeMap<String, String> {
-    let mut labels = observed.origin.labels(Component::ControlPlane);
+    let mut labels = observed.metadata.labels(Component::ControlPlane);
     // A PVC has no owner, so Argo CD would prune it for any label by which a site tracks its objects.
     labels.retain(|key, _| [cluster_api::names::LABEL_CLUSTER_NAME, CLUSTER_UID].contains(&&**key));
     labels
@@ -172,7 +172,8 @@ pub fn labels(observed: &Observed) -> BTreeMap<String, String> {
 /// The cluster's PVCs that lack one of those labels, or have another value.
 pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
     let desired = labels(observed);
-    let own = observed.claims.iter().filter(|claim| !claim.deleting && observed.origin.has_labelled(*claim));
+    let own =
+        observed.claims.iter().filter(|claim| !claim.deleting && observed.metadata.has_labelled(*claim));
     own.filter(move |claim| desired.iter().any(|(key, value)| claim.labels.get(key) != Some(value)))
 }
 
@@ -180,7 +181,7 @@ pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object
 pub fn left_behind(observed: &Observed, replicas: i32) -> impl Iterator<Item = &Object<ClaimFact>> {
     let leaving = Some(replicas)..observed.etcd.as_ref().map(|set| set.fact.replicas);
     with_data(observed).filter(move |it| {
-        leaving.contains(&it.ordinal()) && !it.deleting && !observed.origin.has_labelled(it)
+        leaving.contains(&it.ordinal()) && !it.deleting && !observed.metadata.has_labelled(it)
     })
 }
 

@@ -49,13 +49,13 @@ fn has_claim(observed: &Observed) -> Option<bool> {
     if let Some(set) = &observed.control_plane {
         return Some(!set.fact.claim_templates().is_empty());
     }
-    let is_recorded = observed.origin.annotations.get(DATA_VOLUME).is_some_and(|it| it == PVC);
+    let is_recorded = observed.metadata.annotations.get(DATA_VOLUME).is_some_and(|it| it == PVC);
     // A manifest may still say `emptyDir` when a cluster is created again on the PVC to which its database was moved.
     let is_reused = |claim: &Object<ClaimFact>| {
-        observed.origin.reuses_volumes() && claim.labels.contains_key(CLUSTER_UID)
+        observed.metadata.reuses_volumes() && claim.labels.contains_key(CLUSTER_UID)
     };
     (is_recorded
-        || claims::with_data(observed).any(|claim| observed.origin.has_labelled(claim) || is_reused(claim)))
+        || claims::with_data(observed).any(|claim| observed.metadata.has_labelled(claim) || is_reused(claim)))
     .then_some(true)
 }
 
@@ -65,7 +65,7 @@ fn gets_claim(observed: &Observed) -> bool {
         || spec.backup.is_some()
         || spec.restore.is_some()
         || spec.hibernates();
-    let is_new = !observed.has_run() || observed.origin.starts_empty();
+    let is_new = !observed.has_run() || observed.metadata.starts_empty();
     observed.storage().is_in_pod()
         && (claims::with_data(observed).any(|claim| claim.labels.contains_key(CLUSTER_UID))
             || (is_new && !spec.mounts_the_database() && (!observed.is_disposable || is_asked_for)))
@@ -74,12 +74,12 @@ fn gets_claim(observed: &Observed) -> bool {
 /// The patch for the Cluster's metadata, if [`DATA_VOLUME`] or [`KEEPS_POD`] must change. With the first, an older manager leaves
 /// the pod and its budget alone.
 pub fn to_record(observed: &Observed) -> Option<serde_json::Value> {
-    let volume = observed.origin.annotations.get(DATA_VOLUME).map(String::as_str);
-    let keeps_pod = observed.origin.labels.get(KEEPS_POD).map(String::as_str);
+    let volume = observed.metadata.annotations.get(DATA_VOLUME).map(String::as_str);
+    let keeps_pod = observed.metadata.labels.get(KEEPS_POD).map(String::as_str);
     let desired = match observed.storage().location() {
         Location::Claims if observed.choice.claim.is_some() || volume == Some(PVC) => (Some(PVC), None),
         Location::Pod if is_guarded(observed) && observed.has_served() => {
-            (Some(EMPTY_DIR), observed.origin.served().map(|_| "true"))
+            (Some(EMPTY_DIR), observed.metadata.served().map(|_| "true"))
         }
         Location::Pod if observed.spec.backup.is_some() => (Some(EMPTY_DIR), None),
         Location::Unknown => (volume, keeps_pod),
@@ -94,7 +94,7 @@ pub fn to_record(observed: &Observed) -> Option<serde_json::Value> {
 fn matters(observed: &Observed) -> bool {
     observed.storage().location() == Location::Pod
         && !observed.is_disposable
-        && !observed.origin.starts_empty()
+        && !observed.metadata.starts_empty()
         && !database_in_pod::is_on_another_volume(observed)
 }
 
@@ -105,7 +105,7 @@ fn is_guarded(observed: &Observed) -> bool {
 
 fn has_data(observed: &Observed, pod: &Object<PodFact>) -> bool {
     pod.fact.ready_since.or(pod.fact.unready_since).is_some()
-        || observed.origin.served().is_some_and(|served| served.pod == pod.uid)
+        || observed.metadata.served().is_some_and(|served| served.pod == pod.uid)
 }
 
 /// Whether such a database would end with a pod that exists.
@@ -115,8 +115,8 @@ pub fn is_in_a_pod(observed: &Observed) -> bool {
 
 /// Whether it has ended with its pod. The pod of a Cluster from a backup has been restored too, perhaps with its files.
 pub fn is_lost(observed: &Observed) -> bool {
-    let Some(served) = observed.origin.served().filter(|_| is_guarded(observed)) else { return false };
-    !is_in_a_pod(observed) && (served.uid == observed.origin.uid || observed.pods.is_empty())
+    let Some(served) = observed.metadata.served().filter(|_| is_guarded(observed)) else { return false };
+    !is_in_a_pod(observed) && (served.uid == observed.metadata.uid || observed.pods.is_empty())
 }
 
 /// Whether this template, or an earlier change, asks for a new pod in place of the one with the database.
@@ -131,7 +131,7 @@ pub fn needs_new_pod(observed: &Observed, template: Option<&Template>) -> bool {
 
 /// The command that moves the database to a PVC.
 pub fn remedy(observed: &Observed) -> String {
-    format!("kubectl k0smotron persist -n {} {}", observed.origin.namespace, observed.origin.name)
+    format!("kubectl k0smotron persist -n {} {}", observed.metadata.namespace, observed.metadata.name)
 }
 
 /// Why a change waits, and the ways on.
@@ -140,6 +140,6 @@ pub fn pending(observed: &Observed) -> String {
         "a change needs a new pod, but the database is on an emptyDir and would be lost with the old one; move it to a PVC \
          with: {}. {}",
         remedy(observed),
-        loss::way_to_discard(&observed.origin)
+        loss::way_to_discard(&observed.metadata)
     )
 }

@@ -58,7 +58,7 @@ pub fn of(observed: &Observed) -> Option<Deleted<'_>> {
             .iter()
             .find(|pod| claim.name.ends_with(&pod.name) && !pod.deleting && pod.ordinal() < Some(end))?;
         let has_data =
-            observed.has_served() && observed.origin.has_labelled(claim) && !script::found_no_data(pod);
+            observed.has_served() && observed.metadata.has_labelled(claim) && !script::found_no_data(pod);
         (has_data || pod.fact.ready_since.or(pod.fact.unready_since).is_some()).then_some((claim, pod))
     });
     let are_needed = durable.len() < quorum(voters.len());
@@ -101,6 +101,6 @@ impl Deleted<'_> {
     /// The command that gives up their data.
     pub fn command(&self) -> String {
         let pods: Vec<_> = self.in_use.iter().map(|(_, pod)| &*pod.name).collect();
-        format!("kubectl delete pod -n {} {}", self.observed.origin.namespace, pods.join(" "))
+        format!("kubectl delete pod -n {} {}", self.observed.metadata.namespace, pods.join(" "))
     }
 }

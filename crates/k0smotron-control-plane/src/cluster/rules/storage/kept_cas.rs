@@ -49,7 +49,7 @@ fn has(copy: &Object<SecretFact>, ca: CertificateType) -> bool {
 
 /// The PVCs that must own the copy.
 pub fn owners(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
-    claims::with_data(observed).filter(|claim| observed.origin.has_labelled(claim) && !claim.deleting)
+    claims::with_data(observed).filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
 }
 
 /// Whether any of them stays when the cluster is deleted.
@@ -60,11 +60,11 @@ pub fn data_stays(observed: &Observed) -> bool {
 /// The CAs that the copy must have, if it must change. Those of users stay by themselves.
 pub fn due(observed: &Observed) -> Option<Vec<CertificateType>> {
     owners(observed).next()?;
-    let secret = |ca| observed.secret(&observed.spec.certificate_secret(&observed.origin.name, ca));
+    let secret = |ca| observed.secret(&observed.spec.certificate_secret(&observed.metadata.name, ca));
     let all = observed.storage().cas();
     let mut generated: Vec<_> = all.iter().filter_map(|ca| Some((*ca, secret(*ca)?))).collect();
     generated.retain(|(_, it)| {
-        observed.origin.controls(it) && PAIR.iter().all(|key| it.fact.digests.contains_key(key))
+        observed.metadata.controls(it) && PAIR.iter().all(|key| it.fact.digests.contains_key(key))
     });
     let is_due = if let Some(copy) = copy(observed) {
         let is_copied = |(ca, found): &(CertificateType, &Object<SecretFact>)| {
@@ -74,7 +74,7 @@ pub fn due(observed: &Observed) -> Option<Vec<CertificateType>> {
         let copied = || all.iter().filter(|ca| has(copy, **ca));
         let is_current = generated.iter().all(is_copied)
             && copied().count() == generated.len()
-            && observed.origin.has_labelled(copy)
+            && observed.metadata.has_labelled(copy)
             && owners(observed).all(|claim| owns(claim, copy));
         // It may be all that is left of a CA.
         !is_current
@@ -98,7 +98,7 @@ pub fn lacking_an_owner(observed: &Observed) -> Option<&Object<SecretFact>> {
 /// Whether pods are being replaced. Stored CAs without a copy get one then, so that a manager upgrade writes nothing.
 pub(in crate::cluster) fn replaces_pods(observed: &Observed) -> bool {
     let last = conditions::find(&observed.status.conditions, up_to_date::TYPE);
-    observed.origin.served().is_some()
+    observed.metadata.served().is_some()
         && last.is_some_and(|it| it.reason == up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE.name)
 }
 
@@ -106,7 +106,7 @@ pub(in crate::cluster) fn replaces_pods(observed: &Observed) -> bool {
 fn are_trusted(observed: &Observed) -> bool {
     let certificate = |ca| {
         observed
-            .secret(&observed.spec.certificate_secret(&observed.origin.name, ca))?
+            .secret(&observed.spec.certificate_secret(&observed.metadata.name, ca))?
             .fact
             .certificate
             .clone()

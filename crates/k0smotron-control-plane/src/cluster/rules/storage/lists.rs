@@ -21,7 +21,7 @@ pub fn error(observed: &Observed) -> Option<ValidationError> {
     let replicas = observed.spec.effective_replicas();
     let is_on_nats = observed.storage().runs_nats() || matches!(observed.source, Source::Nats(_));
     let has_begun = || {
-        nats::secret_name(&observed.spec, &observed.origin.name)
+        nats::secret_name(&observed.spec, &observed.metadata.name)
             .is_some_and(|it| observed.secret(&it).is_some())
     };
     (is_on_nats && replicas > 1 && observed.is_new() && !has_begun())

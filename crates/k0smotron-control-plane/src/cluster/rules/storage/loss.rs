@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 use super::{claims, data_volume};
 use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
-use crate::cluster::model::labels::{CLUSTER_UID, Origin};
+use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::model::storage::Location;
@@ -35,13 +35,13 @@ pub enum Loss {
 
 /// The loss, if there is one.
 pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
-    let origin = &observed.origin;
-    let has_run = origin.served().is_some()
+    let metadata = &observed.metadata;
+    let has_run = metadata.served().is_some()
         || observed.status.version.is_some()
         || observed.witnesses().next().is_some();
     if !has_run
         || copies::are_in_bucket(observed)
-        || origin.starts_empty()
+        || metadata.starts_empty()
         || observed.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some())
     {
         return None;
@@ -50,14 +50,14 @@ pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
         return Some(Loss::Pod);
     }
     // A StatefulSet replaces a deleted PVC by an empty one, which lacks our label. Before the mark, so may the first one.
-    let were_labelled = origin.served().is_some()
+    let were_labelled = metadata.served().is_some()
         || go_template::is_in_control_plane(observed)
-        || observed.witnesses().any(|it| !origin.has_labelled(it));
+        || observed.witnesses().any(|it| !metadata.has_labelled(it));
     let has_data = |claim: &Object<ClaimFact>| {
         claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
     };
     // A pod keeps its PVC, so then that only lacks labels.
-    let has_served = |pod: &Object<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
+    let has_served = |pod: &Object<PodFact>| metadata.served().is_some_and(|served| served.pod == pod.uid);
     let is_mounted = observed.ready() > 0
         && !desired.runs_etcd()
         && (observed.pods.iter().any(has_served) || claims::with_data(observed).next().is_none());
@@ -81,7 +81,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
 
 /// When the members of a restored etcd should be Ready, if all run and none has been.
 pub fn members_overdue_at(observed: &Observed) -> Option<Timestamp> {
-    observed.origin.served().filter(|served| served.uid != observed.origin.uid)?;
+    observed.metadata.served().filter(|served| served.uid != observed.metadata.uid)?;
     let waits = |pod: &Object<PodFact>| {
         pod.fact.running_since.is_some() && pod.fact.ready_since.or(pod.fact.unready_since).is_none()
     };
@@ -90,20 +90,20 @@ pub fn members_overdue_at(observed: &Observed) -> Option<Timestamp> {
 }
 
 /// The value of [`START_EMPTY`] for this loss. After the fresh start the mark is another one, and so is this.
-fn token(origin: &Origin) -> String {
-    let hash = Sha256::digest(json!([origin.uid, origin.annotations.get(SERVED_AS)]).to_string());
+fn token(metadata: &ClusterMetadata) -> String {
+    let hash = Sha256::digest(json!([metadata.uid, metadata.annotations.get(SERVED_AS)]).to_string());
     hex::encode(&hash[..5])
 }
 
 /// Whether a user has given up the data.
-pub fn is_accepted(origin: &Origin) -> bool {
-    origin.annotations.get(START_EMPTY) == Some(&token(origin))
+pub fn is_accepted(metadata: &ClusterMetadata) -> bool {
+    metadata.annotations.get(START_EMPTY) == Some(&token(metadata))
 }
 
 impl Loss {
     /// What is missing, and the ways out.
     pub fn message(self, observed: &Observed, desired: &Desired<'_>) -> String {
-        let Origin { name, uid, .. } = &desired.origin;
+        let ClusterMetadata { name, uid, .. } = &desired.metadata;
         let component = if desired.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
             Self::Claims => &format!(
@@ -111,12 +111,14 @@ impl Loss {
                  labels app=k0smotron cluster={name} component={component} {CLUSTER_UID}={uid})",
                 claims::first_with_data(desired)
             ),
-            Self::Pod if claims::with_data(observed).any(|it| observed.origin.has_labelled(it)) => &format!(
-                "its database was on the emptyDir of a pod that no longer exists, but PVC {} has the copy of an unfinished \
+            Self::Pod if claims::with_data(observed).any(|it| observed.metadata.has_labelled(it)) => {
+                &format!(
+                    "its database was on the emptyDir of a pod that no longer exists, but PVC {} has the copy of an unfinished \
                  move; start on that with: {}",
-                claims::first_with_data(desired),
-                data_volume::remedy(observed)
-            ),
+                    claims::first_with_data(desired),
+                    data_volume::remedy(observed)
+                )
+            }
             Self::Pod => "its database was on the emptyDir of a pod that no longer exists",
             Self::Database => {
                 "its volume has no database; restore the files or, with a hostPath, move the pod back to \
@@ -127,7 +129,7 @@ impl Loss {
                  volumes are empty too, so restore the files"
             }
         };
-        format!("the cluster's data is missing: {cause}. {}", way_to_discard(&desired.origin))
+        format!("the cluster's data is missing: {cause}. {}", way_to_discard(&desired.metadata))
     }
 
     /// Whether the pods must be stopped, because they would serve an empty database.
@@ -137,11 +139,11 @@ impl Loss {
 }
 
 /// How a user gives up the data.
-pub fn way_to_discard(origin @ Origin { name, namespace, .. }: &Origin) -> String {
+pub fn way_to_discard(metadata @ ClusterMetadata { name, namespace, .. }: &ClusterMetadata) -> String {
     format!(
         "To discard the data and start empty instead, run: kubectl annotate clusters.k0smotron.io -n {namespace} {name} \
          --overwrite {START_EMPTY}={}",
-        token(origin)
+        token(metadata)
     )
 }
 
@@ -155,15 +157,15 @@ pub fn new_mark<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<&'a
         .filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting)?;
     let location = observed.storage().location();
     let is_labelled = location != Location::Claims
-        || claims::with_data(observed).any(|it| observed.origin.has_labelled(it));
+        || claims::with_data(observed).any(|it| observed.metadata.has_labelled(it));
     let follows_pod = location == Location::Pod || (location == Location::Claims && !desired.runs_etcd());
     let is_marked = observed
-        .origin
+        .metadata
         .served()
-        .is_some_and(|it| it.uid == observed.origin.uid && (!follows_pod || it.pod == pod.uid));
+        .is_some_and(|it| it.uid == observed.metadata.uid && (!follows_pod || it.pod == pod.uid));
     // The same write removes a consent that came after the data was back, and would fit the next loss.
     (is_labelled
         && !go_template::is_in_control_plane(observed)
-        && (!is_marked || is_accepted(&observed.origin)))
+        && (!is_marked || is_accepted(&observed.metadata)))
     .then_some(&pod.uid)
 }

@@ -20,7 +20,7 @@ use crate::cluster::rules::recovery::copies;
 pub fn id(observed: &Observed) -> String {
     let of_map =
         observed.config_map(&observed.names().telemetry()).and_then(|map| DataMark::of(&map.annotations));
-    of_map.or_else(|| Some(newest(observed)?.1)).map_or_else(|| observed.origin.uid.clone(), |mark| mark.id)
+    of_map.or_else(|| Some(newest(observed)?.1)).map_or_else(|| observed.metadata.uid.clone(), |mark| mark.id)
 }
 
 /// The PVC whose data the latest versions have served. One that no replica has mounted since may have an older mark.
@@ -46,10 +46,10 @@ pub fn updates<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect
     let mark =
         DataMark { k0s: k0s.map(|it| it.to_string()), etcd: etcd.flatten(), ..owner_check::mark(desired) };
     let own =
-        claims::with_data(observed).filter(|claim| !claim.deleting && observed.origin.has_labelled(claim));
+        claims::with_data(observed).filter(|claim| !claim.deleting && observed.metadata.has_labelled(claim));
     let outdated = own.filter(|claim| DataMark::of(&claim.annotations).as_ref() != Some(&mark));
     let patch = |claim: &Object<ClaimFact>| Effect::Patch {
-        what: ObjectId::of::<PersistentVolumeClaim>(&observed.origin.namespace, &claim.name),
+        what: ObjectId::of::<PersistentVolumeClaim>(&observed.metadata.namespace, &claim.name),
         guard: Guard::Uid(claim.uid.clone()),
         patch: json!({"metadata": {"annotations": {DATA_MARK: json!(mark).to_string()}}}),
     };
@@ -65,7 +65,7 @@ pub fn misfit(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     let (Object { name, .. }, mark) = newest(observed)?;
     if let Some(last) = version(&mark) {
         let allowed =
-            observed.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|it| it.parse().ok());
+            observed.metadata.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|it| it.parse().ok());
         let ran = std::slice::from_ref(&last);
         let (target, allow_downgrade) = (&desired.version, allowed.as_ref());
         let facts = UpgradeFacts { running: ran, served: ran, target, allow_downgrade, kubelets: &[] };

@@ -85,7 +85,7 @@ pub fn effects<Action>(
         Replace::Record => vec![Effect::apply(record(observed, desired, set))],
         Replace::Confirm => Vec::new(),
         Replace::Delete => vec![Effect::Orphan {
-            what: ObjectId::of::<StatefulSet>(&observed.origin.namespace, &set.name),
+            what: ObjectId::of::<StatefulSet>(&observed.metadata.namespace, &set.name),
             uid: set.uid.clone(),
             version: set.version.clone(),
         }],
@@ -94,7 +94,7 @@ pub fn effects<Action>(
 
 /// The Secret with the record of the StatefulSet of this name.
 pub fn record_of<'a>(observed: &'a Observed, set: &str) -> Option<&'a Object<SecretFact>> {
-    let ours = |record: &&Object<SecretFact>| observed.origin.controls(record);
+    let ours = |record: &&Object<SecretFact>| observed.metadata.controls(record);
     observed.secret(&names::replaced(set)).filter(ours).filter(|record| !record.deleting)
 }
 

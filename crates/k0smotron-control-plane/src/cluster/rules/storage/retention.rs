@@ -51,7 +51,7 @@ pub fn keep(observed: &Observed, set: &Object<SetFact>, delete_claims: bool) -> 
 
 /// The writes for such a step.
 pub fn effects<Action>(observed: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
-    let namespace = &observed.origin.namespace;
+    let namespace = &observed.metadata.namespace;
     match keep {
         Keep::Retain(name, uid) => vec![Effect::Patch {
             what: ObjectId::of::<StatefulSet>(namespace, name),
@@ -105,13 +105,13 @@ pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<ClaimF
 }
 
 fn ours(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
-    observed.claims.iter().filter(|claim| observed.origin.has_labelled(claim) && !claim.deleting)
+    observed.claims.iter().filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
 }
 
 /// Whether the spec wants a PVC to be deleted with the cluster.
 fn is_deleted(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
     // clusterctl overlooks a cluster that wakes up during the move, whose last writes are then only here.
-    if observed.origin.annotations.contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE) {
+    if observed.metadata.annotations.contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE) {
         return false;
     }
     // A clone under another name has the same labels. And users may call the PVC of the control plane `etcd-data`, too.
@@ -140,7 +140,7 @@ pub fn unlabelled<'a>(observed: &'a Observed, set: &Object<SetFact>) -> Vec<&'a 
     let all = names.flat_map(|name| claims::claims_of(observed, name, &set.name));
     all.filter(|claim| {
         !claim.deleting
-            && !observed.origin.has_labelled(claim)
+            && !observed.metadata.has_labelled(claim)
             && !claims::is_stranger(observed, set, claim)
             && is_deleted(observed, claim)
             && (!claims::is_unused(claim) || claim.labels.contains_key(CLUSTER_UID))

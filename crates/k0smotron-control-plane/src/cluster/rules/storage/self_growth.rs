@@ -189,7 +189,7 @@ fn given(observed: &Observed) -> Option<u64> {
 }
 
 fn recorded(observed: &Observed) -> Option<u64> {
-    bytes(observed.origin.annotations.get(GROWN_SIZE)?)
+    bytes(observed.metadata.annotations.get(GROWN_SIZE)?)
 }
 
 /// The size that all PVCs have asked for and got, even if a file system has yet to follow.

@@ -26,7 +26,8 @@ pub fn next<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<Outdate
 
 /// That for this StatefulSet, if anything is outdated and all of it can go.
 pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>, which: Set) -> Option<Outdated<'a>> {
-    if observed.has_served() || observed.origin.go.is_some() || (which == Set::Etcd && !desired.runs_etcd()) {
+    if observed.has_served() || observed.metadata.go.is_some() || (which == Set::Etcd && !desired.runs_etcd())
+    {
         return None;
     }
     let set_name = if which == Set::Etcd { desired.names.etcd() } else { desired.names.control_plane() };
@@ -44,7 +45,7 @@ pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>, which: Set) -> Opti
             claim.annotation(volumes::ASKED).and_then(|it| serde_json::from_str(it).ok()) == Some(json!(new))
         };
         left.retain(|it| is_empty(it) && !it.deleting && !it.fact.is_prefilled && !is_of_restore(it));
-        return (!left.is_empty() && !observed.origin.reuses_volumes())
+        return (!left.is_empty() && !observed.metadata.reuses_volumes())
             .then_some(Outdated { set: None, claims: left });
     };
     let is_as_desired = |old: &Value| {
@@ -57,7 +58,7 @@ pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>, which: Set) -> Opti
     let can_go =
         |it: &&Object<ClaimFact>| is_empty(it) && (!it.fact.is_prefilled || it.created >= set.created);
     // Without its StatefulSet, a PVC that lacks our label would count as that of a former cluster.
-    let can_stay = |it: &&Object<ClaimFact>| is_unused(it) || observed.origin.has_labelled(*it);
+    let can_stay = |it: &&Object<ClaimFact>| is_unused(it) || observed.metadata.has_labelled(*it);
     let is_settled = !set.deleting && !set.fact.recorded && retention::keep(observed, set, false).is_none();
     (!changed.is_empty()
         && is_settled

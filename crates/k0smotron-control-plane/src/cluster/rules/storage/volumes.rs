@@ -312,7 +312,7 @@ pub fn new_templates(observed: &Observed, desired: &Desired<'_>, which: Set) -> 
 fn claim_labels(desired: &Desired<'_>, which: Set) -> BTreeMap<String, String> {
     let of_etcd = desired.spec.etcd().and_then(|etcd| etcd.pod_template.as_ref());
     let pod = json!(if which == Set::Etcd { of_etcd } else { desired.spec.pod_template.as_ref() });
-    let mut labels = desired.origin.labels.clone();
+    let mut labels = desired.metadata.labels.clone();
     labels.retain(|key, value| {
         pod["metadata"]["labels"][key] == **value && !key.starts_with(OURS) && !is_tracking(key)
     });

@@ -30,7 +30,7 @@ impl World {
     fn anew(spec: &str) -> Self {
         let (mut world, mut observed) =
             (Self::new(ETCD), with_spec(&format!("{spec}\nrestore: {{snapshot: old}}")));
-        (observed.origin.name, observed.origin.uid) = ("two".into(), "uid-2".into());
+        (observed.metadata.name, observed.metadata.uid) = ("two".into(), "uid-2".into());
         observed.recovery.snapshots = world.observed.recovery.snapshots;
         world.observed = exposed(observed);
         world.acknowledged.clear();
@@ -182,7 +182,7 @@ fn h91_without_a_final_snapshot_the_volumes_stay_and_the_restore_can_be_cancelle
     world.rounds(10);
     world.says("Restoring", "WaitingForVolumeDeletion", "kubectl delete pvc -n ns etcd-data-kmc-one-etcd-0");
     world.says("Available", "Restoring", "no final Snapshot");
-    world.observed.origin.annotations.remove(REINITIALIZE);
+    world.observed.metadata.annotations.remove(REINITIALIZE);
     world.rounds(6);
     world.says("Available", "Available", "");
 }
@@ -223,7 +223,7 @@ fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
         world.restore("old");
         if keeps_identity {
             let value = offered.confirmation_to_keep_identity.unwrap();
-            world.observed.origin.annotations.insert(api::backup::REINITIALIZE.to_owned(), value);
+            world.observed.metadata.annotations.insert(api::backup::REINITIALIZE.to_owned(), value);
         }
         let mut was_separated = false;
         for _ in 0..16 {
@@ -246,7 +246,7 @@ fn a_copy_of_a_former_volume_does_not_let_a_new_cluster_start_empty() {
         let mut world = World::anew("replicas: 1");
         let copy = world.new_claim(name);
         world.observed.claims.push(copy);
-        world.observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), reuse.to_string());
+        world.observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), reuse.to_string());
         world.rounds(16);
         world.says("Restoring", "Restored", "");
     }
@@ -278,7 +278,7 @@ fn a_new_cluster_that_cannot_be_restored_does_not_start_empty() {
 fn h93_a_move_there_and_back_and_a_cancelled_one_lose_no_write() {
     for spec in [ETCD, ON_CLAIM] {
         let mut world = World::new(spec);
-        world.observed.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+        world.observed.metadata.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
         for trip in ["cancelled", "there", "back"] {
             world.write();
             assert!(!world.moves());
@@ -321,7 +321,7 @@ fn after_a_move_restored_names_the_final_snapshot_until_the_next_restore() {
 fn a_cluster_that_moves_back_without_having_woken_takes_its_volumes_back() {
     let mut world = World::new(ETCD);
     world.hibernate(true);
-    world.observed.origin.annotations.clear();
+    world.observed.metadata.annotations.clear();
     assert!(world.moves() && world.moves());
     world.observed.spec.hibernate = None;
     for _ in 0..5 {
@@ -383,7 +383,7 @@ fn a_move_needs_its_secrets_and_keeps_the_volumes_of_its_source() {
     assert!(!world.moves() && retention::kept(&world.observed).count() == 0);
     world
         .observed
-        .origin
+        .metadata
         .annotations
         .insert(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE.into(), String::new());
     assert_eq!(retention::kept(&world.observed).count(), 3);
@@ -404,7 +404,7 @@ fn h94_new_cas_are_completed_once_and_get_a_final_snapshot_of_their_own() {
         assert_eq!(world.bucket.len(), if wakes_early { 2 } else { 3 });
         world.hibernate(false);
         world.says("CertificatesAvailable", "Created", "");
-        let value = world.observed.origin.annotations.get(REPLACE_CAS);
+        let value = world.observed.metadata.annotations.get(REPLACE_CAS);
         assert_eq!(
             world.observed.secrets.iter().filter(|it| it.fact.certificate.as_ref() == value).count(),
             4

@@ -78,7 +78,7 @@ fn h98_a_restore_first_saves_the_etcd_that_runs_on_deleted_volumes() {
 
         world.lose_volumes();
         if is_cancelled {
-            world.observed.origin.annotations.remove(REINITIALIZE);
+            world.observed.metadata.annotations.remove(REINITIALIZE);
         }
         world.rounds(20);
         assert!(world.observed.ready() > 0);

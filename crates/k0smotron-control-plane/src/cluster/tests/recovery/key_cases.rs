@@ -98,7 +98,7 @@ fn the_keys_are_deleted_only_with_the_data() {
     let mut inherited = observed.clone();
     inherited.secrets.last_mut().unwrap().annotations.insert(encryption::KEEP.into(), "true".into());
     assert!(!deletes(&inherited));
-    observed.origin.uid = "of a successor that has refused these PVCs".into();
+    observed.metadata.uid = "of a successor that has refused these PVCs".into();
     assert!(!deletes(&observed));
 }
 

@@ -42,7 +42,7 @@ impl World {
     pub fn restore(&mut self, snapshot: &str) {
         self.observed.spec.restore = Some(Restore { snapshot: Some(snapshot.to_owned()) });
         if let Some(value) = plan(&self.observed()).status.and_then(|it| it.restore?.confirmation) {
-            self.observed.origin.annotations.insert(REINITIALIZE.to_owned(), value);
+            self.observed.metadata.annotations.insert(REINITIALIZE.to_owned(), value);
             self.confirmed.insert(snapshot.to_owned());
         }
     }
@@ -51,7 +51,7 @@ impl World {
     pub fn confirm(&mut self, type_: &str, key: &str) -> bool {
         let message = self.condition(type_).map_or_default(|it| it.message);
         let value = message.split_once(&format!("{key}=")).map(|(_, value)| value.to_owned());
-        value.map(|value| self.observed.origin.annotations.insert(key.to_owned(), value)).is_some()
+        value.map(|value| self.observed.metadata.annotations.insert(key.to_owned(), value)).is_some()
     }
 
     /// The user deletes the PVCs that the status names.
@@ -140,7 +140,7 @@ impl World {
                     .filter_map(|it| it.fact.certificate.as_mut())
                     .filter(|_| !is_copy)
                 {
-                    *digest = digest.replace(&observed.origin.name, "one");
+                    *digest = digest.replace(&observed.metadata.name, "one");
                 }
             }
             Effect::Act(Action::SeparateCopy) => {
@@ -170,7 +170,7 @@ impl World {
 
     fn label(&mut self, claim: &str) {
         let claim = self.observed.claims.iter_mut().find(|it| it.name == claim).unwrap();
-        claim.labels.insert(CLUSTER_UID.to_owned(), self.observed.origin.uid.clone());
+        claim.labels.insert(CLUSTER_UID.to_owned(), self.observed.metadata.uid.clone());
     }
 
     fn record(&mut self, record: DataRecord, blocks_move: bool) {

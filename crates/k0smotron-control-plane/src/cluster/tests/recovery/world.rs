@@ -236,19 +236,19 @@ impl World {
             return false;
         }
         self.require(self.database_pods().is_empty(), "two databases serve one cluster");
-        let Observed { now, mut origin, spec, mut secrets, mut config_maps, mut recovery, claims, .. } =
+        let Observed { now, mut metadata, spec, mut secrets, mut config_maps, mut recovery, claims, .. } =
             self.observed.clone();
-        origin.uid = format!("moved-{}", self.number());
+        metadata.uid = format!("moved-{}", self.number());
         let owners = secrets
             .iter_mut()
             .map(|it| &mut it.controller)
             .chain(config_maps.iter_mut().map(|it| &mut it.controller));
-        owners.for_each(|owner| *owner = Some(origin.uid.clone()));
+        owners.for_each(|owner| *owner = Some(metadata.uid.clone()));
         recovery.jobs.clear();
         let claims = std::mem::replace(&mut self.left_behind, claims);
         self.observed = exposed(Observed {
             now,
-            origin,
+            metadata,
             spec,
             secrets,
             config_maps,

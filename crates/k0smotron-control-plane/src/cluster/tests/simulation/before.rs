@@ -78,7 +78,8 @@ impl World {
 
     /// The invariant, for an effect that is about to be carried out.
     pub fn check_snapshot_before(&mut self, effect: &Effect<Action>, observed: &Observed) {
-        let [skip, used] = [SKIP_SNAPSHOT, SKIPPED_SNAPSHOT].map(|key| self.api.origin.annotations.get(key));
+        let [skip, used] =
+            [SKIP_SNAPSHOT, SKIPPED_SNAPSHOT].map(|key| self.api.metadata.annotations.get(key));
         let is_asked = self.asks_for_snapshots_before()
             && observed.followed.is_current()
             && self.api.data_phase() == DataPhase::Serving
@@ -256,7 +257,7 @@ fn h122_a_deletion_leaves_a_snapshot_unless_the_hibernation_has_or_the_user_give
             let mut world = after(shape, None, &[(event, 300)]);
             world.delete_cluster();
             assert_eq!(world.violation, None, "{event:?}");
-            let annotations = &world.api.origin.annotations;
+            let annotations = &world.api.metadata.annotations;
             let found =
                 (world.saved("-before-deletion-", 1 << 30).len(), annotations.contains_key(SKIP_SNAPSHOT));
             assert_eq!(found, (snapshots, is_skipped), "{event:?}");
@@ -273,7 +274,7 @@ fn h160_by_default_a_deletion_leaves_a_snapshot_and_ends_by_itself_without_one()
             world.delete_cluster();
             assert_eq!(world.violation, None, "{event:?}");
             assert_eq!(world.saved("-before-deletion-", 1 << 30).len(), snapshots, "{event:?}");
-            assert!(!world.api.origin.annotations.contains_key(SKIP_SNAPSHOT));
+            assert!(!world.api.metadata.annotations.contains_key(SKIP_SNAPSHOT));
         }
     }
 }

@@ -54,7 +54,7 @@ impl Bug {
             }
             Self::ReusesOldVolumes => {
                 let labels = observed.claims.iter_mut().filter_map(|claim| claim.labels.get_mut(CLUSTER_UID));
-                labels.for_each(|uid| uid.clone_from(&observed.origin.uid));
+                labels.for_each(|uid| uid.clone_from(&observed.metadata.uid));
             }
             Self::RestoresNoKeys => observed.recovery.keyring = None,
             Self::IgnoresDeadNodes => {

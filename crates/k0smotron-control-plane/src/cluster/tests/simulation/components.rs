@@ -115,7 +115,7 @@ impl World {
         let is_green =
             cluster_api::conditions::is_true(&self.api.status.conditions, "ControlPlaneComponentsHealthy");
         // A move loses the status, which has the last good settings.
-        let has_moved = self.api.origin.uid.starts_with("moved-");
+        let has_moved = self.api.metadata.uid.starts_with("moved-");
         // A restored database may have any settings, and none are applied to it while the spec is invalid.
         let awaits_spec = self.user.restores > 0 && self.reads("InvalidSpec");
         let can_return = self.serves() && !self.etcd.has_alarm && !has_moved && !awaits_spec;

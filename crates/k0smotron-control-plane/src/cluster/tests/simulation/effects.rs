@@ -153,8 +153,8 @@ impl World {
                 }
             }
             "Cluster" => {
-                merge(&mut api.origin.annotations, &metadata["annotations"]);
-                merge(&mut api.origin.labels, &metadata["labels"]);
+                merge(&mut api.metadata.annotations, &metadata["annotations"]);
+                merge(&mut api.metadata.labels, &metadata["labels"]);
             }
             "Snapshot" => {
                 let snapshot = api.recovery.snapshots.get_mut(&what.name).unwrap();

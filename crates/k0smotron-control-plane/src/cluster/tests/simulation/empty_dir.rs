@@ -48,7 +48,7 @@ pub fn story(seed: u64) -> Story {
 impl World {
     /// What the admission policy does to the pods of the StatefulSet controller.
     pub fn refuses_a_successor(&self) -> bool {
-        self.api.origin.labels.contains_key(KEEPS_POD) && self.bug != Some(Bug::AdmitsAnySuccessor)
+        self.api.metadata.labels.contains_key(KEEPS_POD) && self.bug != Some(Bug::AdmitsAnySuccessor)
     }
 
     pub fn delete_pod_unobserved(&mut self) {
@@ -63,7 +63,9 @@ impl World {
     pub fn persist(&mut self) {
         let is_on_empty_dir =
             self.api.control_plane.as_ref().is_some_and(|it| it.fact.claim_templates().is_empty());
-        if !is_on_empty_dir || !self.api.origin.labels.contains_key(KEEPS_POD) || self.reads("UpgradeBlocked")
+        if !is_on_empty_dir
+            || !self.api.metadata.labels.contains_key(KEEPS_POD)
+            || self.reads("UpgradeBlocked")
         {
             return;
         }
@@ -74,7 +76,7 @@ impl World {
             let spec = json!({"resources": {"requests": {"storage": FIXED_VOLUME_SIZE}}});
             bind(&mut self.create_claim(format!("kmc-one-{POD}"), &spec).fact);
             self.pass(2 * TICK);
-            self.api.claims[0].labels.insert(CLUSTER_UID.to_owned(), self.api.origin.uid.clone());
+            self.api.claims[0].labels.insert(CLUSTER_UID.to_owned(), self.api.metadata.uid.clone());
             self.changed();
             self.pass(TICK);
             // kine has been stopped since the copy, so the copy is the database as it is now.

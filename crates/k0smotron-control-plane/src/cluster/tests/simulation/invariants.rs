@@ -106,7 +106,7 @@ impl World {
                 || process.memory != mebibytes(memory)
         };
         let any_pod = |test: &dyn Fn(&Object<PodFact>) -> bool| api.pods.iter().any(test);
-        let restart_at = api.origin.annotations.get(RESTART_AT).filter(|it| !it.starts_with("etcd/"));
+        let restart_at = api.metadata.annotations.get(RESTART_AT).filter(|it| !it.starts_with("etcd/"));
         let has_restarted =
             |pod: &Object<PodFact>| self.processes[&pod.uid].restart_at.as_ref() == restart_at;
         let address =
@@ -226,7 +226,7 @@ impl World {
         self.await_last_snapshot();
         let is_gone = self.eventually(|it| !it.api.has_finalizer && it.pods().all(|pod| pod.deleting));
         self.require(is_gone, "the deletion does not end");
-        let mut kept = self.api.claims.iter().filter(|it| self.api.origin.has_labelled(it) && !it.deleting);
+        let mut kept = self.api.claims.iter().filter(|it| self.api.metadata.has_labelled(it) && !it.deleting);
         let keeps_cas = |uid: &String| {
             let mut copies = self.api.secrets.iter().filter(|it| it.fact.digests.contains_key("sa.key"));
             copies.any(|copy| copy.owners.iter().any(|owner| owner.uid == *uid))

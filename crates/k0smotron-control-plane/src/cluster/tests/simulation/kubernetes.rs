@@ -313,7 +313,7 @@ impl World {
         let lacks_data = !self.has_etcd() && claim.is_some_and(|it| !self.volumes.contains_key(&it.uid));
         if pod.fact.image.contains(TYPO) {
             pod.fact.problem = Some("ErrImagePull".into());
-        } else if lacks_data && self.api.origin.served().is_some() {
+        } else if lacks_data && self.api.metadata.served().is_some() {
             pod.fact.problem = Some("Error (exit code 66)".into());
         } else if process.crashes {
             pod.fact.problem = Some("CrashLoopBackOff; before that Error (exit code 1): unknown flag".into());

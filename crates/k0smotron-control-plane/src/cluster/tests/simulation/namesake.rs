@@ -57,7 +57,7 @@ impl World {
     /// Takes a CA from the copy, or generates it.
     pub fn make_ca(&mut self, ca: CertificateType, observed: &Observed) {
         self.require(
-            observed.origin.uid.starts_with(NAMESAKE) && self.processes.is_empty(),
+            observed.metadata.uid.starts_with(NAMESAKE) && self.processes.is_empty(),
             "a CA is generated",
         );
         let certificate = if kept_cas::is_reused(observed, ca) {
@@ -133,17 +133,17 @@ impl World {
         self.require(have_ended, "pods outlive their cluster");
         self.happens(Event::TakeBack);
         self.edit(&json!({"hibernate": null, "restore": null, "rollout": {"window": null}}));
-        let Observed { now, mut origin, spec, mut secrets, claims, mut recovery, generation, .. } =
+        let Observed { now, mut metadata, spec, mut secrets, claims, mut recovery, generation, .. } =
             self.api.clone();
         secrets.retain(|it| it.controller.is_none() || it.name == "one-encryption");
-        (origin.uid, origin.annotations) = (format!("{NAMESAKE}-{}", self.number()), [].into());
+        (metadata.uid, metadata.annotations) = (format!("{NAMESAKE}-{}", self.number()), [].into());
         recovery.jobs.clear();
         self.bucket.jobs.clear();
         self.applied.clear();
         let created = Some(now);
         self.api = exposed(Observed {
             now,
-            origin,
+            metadata,
             generation,
             created,
             spec,

@@ -23,7 +23,7 @@ impl World {
 
     /// The MiB to which the manager says that the volumes have grown.
     pub fn grown_size(&self) -> u64 {
-        self.api.origin.annotations.get(GROWN_SIZE).map_or(0, |size| mebibytes(size))
+        self.api.metadata.annotations.get(GROWN_SIZE).map_or(0, |size| mebibytes(size))
     }
 }
 

@@ -161,7 +161,7 @@ impl World {
         self.require(self.processes.is_empty(), "two databases serve one cluster");
         let Observed {
             now,
-            mut origin,
+            mut metadata,
             spec,
             errors,
             mut secrets,
@@ -170,19 +170,19 @@ impl World {
             claims,
             ..
         } = self.api.clone();
-        origin.uid = format!("moved-{}", self.number());
+        metadata.uid = format!("moved-{}", self.number());
         let owners = secrets
             .iter_mut()
             .map(|it| &mut it.controller)
             .chain(config_maps.iter_mut().map(|it| &mut it.controller));
-        owners.flatten().for_each(|owner| owner.clone_from(&origin.uid));
+        owners.flatten().for_each(|owner| owner.clone_from(&metadata.uid));
         recovery.jobs.clear();
         self.bucket.jobs.clear();
         self.applied.clear();
         let (claims, created) = (std::mem::replace(&mut self.left_behind, claims), Some(now));
         self.api = exposed(Observed {
             now,
-            origin,
+            metadata,
             created,
             spec,
             errors,

@@ -64,7 +64,7 @@ impl World {
     }
 
     pub fn annotate(&mut self, key: &str, value: &str) {
-        if self.api.origin.annotations.insert(key.to_owned(), value.to_owned()).as_deref() != Some(value) {
+        if self.api.metadata.annotations.insert(key.to_owned(), value.to_owned()).as_deref() != Some(value) {
             self.changed();
         }
     }
@@ -203,7 +203,7 @@ impl World {
 
     pub fn bring_back_ca(&mut self) {
         if let Some(ca) = self.user.lost_ca.take().filter(|ca| self.api.secret(&ca.name).is_none()) {
-            self.api.secrets.push(Object { controller: Some(self.api.origin.uid.clone()), ..ca });
+            self.api.secrets.push(Object { controller: Some(self.api.metadata.uid.clone()), ..ca });
             self.changed();
         }
     }

@@ -60,7 +60,7 @@ impl Membership {
             pods: pods.collect(),
             claims: claims.collect(),
             replace: observed
-                .origin
+                .metadata
                 .annotations
                 .get("k0smotron.io/replace-etcd-member")
                 .filter(|name| !name.is_empty())
