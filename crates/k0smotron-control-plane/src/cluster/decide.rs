@@ -53,7 +53,7 @@ use health::Halt;
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
-use super::model::facts::{Object, PodFact, SetFact, pod_problem};
+use super::model::facts::{Object, PodFact, StatefulSetFact, pod_problem};
 use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
 use super::rules::address::exposure::{Exposure, chosen_agent_port};
@@ -63,7 +63,7 @@ use super::rules::etcd::defragment::{self, Defragment};
 use super::rules::etcd::membership::MemberStep;
 use super::rules::mode;
 use super::rules::nodes::dead;
-use super::rules::permits::{Disruption, Set, Urgency};
+use super::rules::permits::{Disruption, StatefulSetRole, Urgency};
 use super::rules::pods::image_check::ImageCheck;
 use super::rules::pods::missing::Missing;
 use super::rules::pods::rollout::Restart;
@@ -245,15 +245,17 @@ impl Step {
         Some(match self {
             Self::ForcePod(_) => Disruption::ForceDelete,
             Self::RestartEtcd(_) | Self::MoveLeader(_) => {
-                Disruption::Restart(Set::Etcd, situation.etcd_restart.1)
+                Disruption::Restart(StatefulSetRole::Etcd, situation.etcd_restart.1)
             }
-            Self::RestartControlPlane(_) => Disruption::Restart(Set::ControlPlane, situation.restart.1),
+            Self::RestartControlPlane(_) => {
+                Disruption::Restart(StatefulSetRole::ControlPlane, situation.restart.1)
+            }
             Self::Surge => Disruption::Surge(situation.restart.1),
             Self::Defragment(_) => Disruption::Defragment(situation.etcd_urgency()),
             Self::Replace(set, _) if *set == situation.desired.names.etcd() => {
-                Disruption::Recreate(Set::Etcd, situation.etcd_urgency())
+                Disruption::Recreate(StatefulSetRole::Etcd, situation.etcd_urgency())
             }
-            Self::Replace(..) => Disruption::Recreate(Set::ControlPlane, Urgency::Routine),
+            Self::Replace(..) => Disruption::Recreate(StatefulSetRole::ControlPlane, Urgency::Routine),
             Self::Membership(step) => situation.membership.as_ref()?.disruption(step)?,
             // An empty majority of NATS would delete the streams on a retained volume, too.
             Self::StayDown if situation.desired.runs_nats() => Disruption::DiscardData,
@@ -396,7 +398,7 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
 /// Rule 11. The StatefulSet is not applied during these steps, so it must be as wanted otherwise.
 fn replace(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
     let observed = situation.observed;
-    let as_desired = move |set: &&Object<SetFact>| {
+    let as_desired = move |set: &&Object<StatefulSetFact>| {
         if set.name != situation.desired.names.etcd() {
             return situation.control_plane_applied()
                 && set.fact.replicas == situation.desired.spec.effective_replicas();

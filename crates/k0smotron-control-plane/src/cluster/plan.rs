@@ -28,7 +28,7 @@ use reconcile::{Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
 use serde_json::{Value, json};
 
 use super::decide::{self, Deletion, Step};
-use super::model::facts::{Object, SetFact};
+use super::model::facts::{Object, StatefulSetFact};
 use super::model::hosting::Hosting;
 use super::model::members::Database;
 use super::model::observed::{FollowedSpec, Observed, Request};
@@ -365,7 +365,7 @@ fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     let Ok(permit) = permits::request(Disruption::DiscardData, |_| true) else {
         return reject(observed, &[]);
     };
-    let set = |set: &Option<Object<SetFact>>| -> Vec<Effect<Action>> {
+    let set = |set: &Option<Object<StatefulSetFact>>| -> Vec<Effect<Action>> {
         let Some(set) = set else { return Vec::new() };
         let labels = retention::unlabelled(observed, set).into_iter().map(|it| objects::label(observed, it));
         labels.chain((!set.deleting).then(|| disrupt::delete_set(permit, observed, set))).collect()

@@ -34,7 +34,7 @@ use super::rules::etcd::membership::{MemberStep, Membership};
 use super::rules::from_go::conversion::Conversion;
 use super::rules::from_go::keys;
 use super::rules::mode::Mode;
-use super::rules::permits::{Set, Urgency};
+use super::rules::permits::{StatefulSetRole, Urgency};
 use super::rules::pods::image_check::ImageCheck;
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{correction, hibernation, rollback, upgrade};
@@ -198,8 +198,8 @@ impl<'a> Situation<'a> {
         situation.derive_quorum_recovery();
         situation.mode = situation.derive_mode();
         situation.derive_replicas();
-        situation.restart = situation.next_restart(Set::ControlPlane);
-        situation.etcd_restart = situation.next_restart(Set::Etcd);
+        situation.restart = situation.next_restart(StatefulSetRole::ControlPlane);
+        situation.etcd_restart = situation.next_restart(StatefulSetRole::Etcd);
         situation.sooner(defragment::start(observed).filter(|start| *start > observed.now));
         Ok(situation)
     }

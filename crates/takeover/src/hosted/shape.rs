@@ -13,7 +13,7 @@ use super::list;
 /// What matters of a StatefulSet that Go may have created.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct Set {
+pub struct StatefulSetShape {
     /// Its name.
     pub name: String,
     /// Its selector, which has all labels of the Cluster. Like the next two fields, it cannot change.
@@ -34,7 +34,7 @@ pub struct Set {
     pub is_rolling: bool,
 }
 
-impl Set {
+impl StatefulSetShape {
     /// Reads the members `spec` and `status` of `body`.
     pub fn of(name: &str, generation: Option<i64>, body: &Value) -> Self {
         let (spec, status) = (&body["spec"], &body["status"]);
@@ -128,9 +128,9 @@ impl fmt::Display for Obstacle {
 /// The first obstacle. `is_ours` tells the StatefulSets that we manage already, whose shape does not matter.
 pub fn obstacle(
     spec: &HostedControlPlaneSpec,
-    control_plane: Option<&Set>,
-    etcd: Option<&Set>,
-    is_ours: impl Fn(&Set) -> bool,
+    control_plane: Option<&StatefulSetShape>,
+    etcd: Option<&StatefulSetShape>,
+    is_ours: impl Fn(&StatefulSetShape) -> bool,
 ) -> Option<Obstacle> {
     let sets = || control_plane.into_iter().chain(etcd).filter(|set| !is_ours(set));
     if let Some(set) = sets().find(|set| !set.has_go_template) {

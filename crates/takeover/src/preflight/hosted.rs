@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use self::objects::{cas, data_source, hosting_secret, kubeconfig, set_keys, start_config};
 use super::inventory::{annotation, is_deleting, list, name, namespace, owner, text};
 use super::{CAPI_CLUSTER, Code, Entry, HostingProblem, Inventory, Key};
-use crate::hosted::{self as go, KEPT, LAYOUT, Obstacle, Set};
+use crate::hosted::{self as go, KEPT, LAYOUT, Obstacle, StatefulSetShape};
 
 pub(super) const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
 pub(super) const GRANT: &str = "k0smotron.io/allow-use-from";
@@ -62,8 +62,8 @@ pub(crate) fn is_converted(set: &Value) -> bool {
     annotation(set, LAYOUT).is_some_and(|it| it != KEPT) && shape(set).is_some_and(|it| !it.has_go_template)
 }
 
-fn shape(set: &Value) -> Option<Set> {
-    set.is_object().then(|| Set::of(name(set), set["metadata"]["generation"].as_i64(), set))
+fn shape(set: &Value) -> Option<StatefulSetShape> {
+    set.is_object().then(|| StatefulSetShape::of(name(set), set["metadata"]["generation"].as_i64(), set))
 }
 
 /// Whether the objects in the hosting cluster were read. Otherwise it adds a finding.
@@ -145,7 +145,7 @@ pub(super) fn entry(observed: &Inventory, cluster: &Value) -> Entry {
     if !is_read {
         return entry;
     }
-    let is_ours = |set: &Set| hosted.sets().any(|it| name(it) == set.name && is_converted(it));
+    let is_ours = |set: &StatefulSetShape| hosted.sets().any(|it| name(it) == set.name && is_converted(it));
     match go::obstacle(
         &hosted.spec,
         shape(&hosted.control_plane).as_ref(),

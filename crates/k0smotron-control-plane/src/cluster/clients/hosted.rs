@@ -17,7 +17,7 @@ use workload::{HostingAccess, References};
 
 use super::{Management, Memory};
 use crate::cluster::model::facts::{
-    self, BudgetFact, ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact,
+    self, BudgetFact, ConfigMapFact, NodeFact, PodFact, PvcFact, SecretFact, ServiceFact, StatefulSetFact,
 };
 use crate::cluster::model::labels::{CLUSTER_UID, WATCHED};
 use crate::cluster::model::names;
@@ -34,11 +34,11 @@ pub(in crate::cluster) struct Hosted {
     pub ingresses: Cache<RouteFact>,
     pub config_maps: Cache<ConfigMapFact>,
     pub secrets: Cache<SecretFact>,
-    pub sets: Cache<SetFact>,
+    pub sets: Cache<StatefulSetFact>,
     pub budgets: Cache<BudgetFact>,
     pub policies: Cache<()>,
     pub pods: Cache<PodFact>,
-    pub claims: Cache<ClaimFact>,
+    pub claims: Cache<PvcFact>,
     pub references: References,
     // These two need rights beyond a namespace, so in a hosting cluster they are watched only once they are needed.
     nodes: OnceLock<Cache<NodeFact>>,
@@ -244,7 +244,7 @@ fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
 }
 
 /// The cluster of a changed pod or PVC. If Go has created its StatefulSet, the label may be one of the user.
-fn of_set<F: PartialEq + Clone>(sets: Cache<SetFact>) -> impl Fn(&Change<F>) -> Vec<Key> {
+fn of_set<F: PartialEq + Clone>(sets: Cache<StatefulSetFact>) -> impl Fn(&Change<F>) -> Vec<Key> {
     move |change| {
         let mut keys = labelled(change, "cluster");
         if !keys.is_empty() {
@@ -256,7 +256,7 @@ fn of_set<F: PartialEq + Clone>(sets: Cache<SetFact>) -> impl Fn(&Change<F>) -> 
 }
 
 /// The clusters whose StatefulSets could have created a pod or PVC of this name.
-fn clusters_of(sets: &Cache<SetFact>, Key { namespace, name }: &Key) -> Vec<Key> {
+fn clusters_of(sets: &Cache<StatefulSetFact>, Key { namespace, name }: &Key) -> Vec<Key> {
     let stem = name.rsplit_once('-').map_or("", |(stem, _)| stem);
     let sets =
         stem.match_indices("kmc-").filter_map(|(at, _)| sets.get(&Key::new(&**namespace, &stem[at..])));

@@ -12,7 +12,7 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use takeover::hosted::{LAYOUT, Set, TAKEN_OVER};
+use takeover::hosted::{LAYOUT, StatefulSetShape, TAKEN_OVER};
 
 use super::data_record::DataRecord;
 use super::labels::{CLUSTER_UID, OURS};
@@ -28,7 +28,7 @@ pub(crate) use workload::data_digest;
 /// A StatefulSet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct SetFact {
+pub struct StatefulSetFact {
     /// `spec.replicas`.
     pub replicas: i32,
     /// Its pod template as JSON text, which takes a third of the memory of a parsed value.
@@ -45,10 +45,10 @@ pub struct SetFact {
     pub recorded: bool,
     /// More of one that the Go implementation may have created.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub go: Option<Box<Set>>,
+    pub go: Option<Box<StatefulSetShape>>,
 }
 
-impl SetFact {
+impl StatefulSetFact {
     /// The pod template.
     pub fn template(&self) -> Value {
         serde_json::from_str(&self.template).unwrap_or_default()
@@ -102,13 +102,13 @@ impl SetFact {
 
 /// Reads a StatefulSet.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
+pub(crate) fn set(object: DynamicObject) -> anyhow::Result<StatefulSetFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
     let mut template = spec["template"].to_string();
     // It is the largest thing that is kept of a cluster.
     template.shrink_to_fit();
     let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
-    Ok(SetFact {
+    Ok(StatefulSetFact {
         replicas: i32::deserialize(&spec["replicas"]).unwrap_or_default(),
         template,
         claims: spec["volumeClaimTemplates"].to_string(),
@@ -116,8 +116,9 @@ pub(crate) fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
         update_revision: text(&status["updateRevision"]),
         deletes_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete",
         recorded: false,
-        go: (!is_ours)
-            .then(|| Box::new(Set::of(&object.name_any(), object.metadata.generation, &object.data))),
+        go: (!is_ours).then(|| {
+            Box::new(StatefulSetShape::of(&object.name_any(), object.metadata.generation, &object.data))
+        }),
     })
 }
 
@@ -201,7 +202,7 @@ pub(crate) fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact>
 /// A PVC.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct ClaimFact {
+pub struct PvcFact {
     /// `Pending`, `Bound` or `Lost`.
     pub phase: String,
     /// `spec.volumeName`: the volume that it is, or will be, bound to.
@@ -222,7 +223,7 @@ pub struct ClaimFact {
 
 /// Reads a PVC.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
+pub(crate) fn claim(object: DynamicObject) -> anyhow::Result<PvcFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
     let condition =
         |type_: &str| list(&status["conditions"]).find(|one| one["type"] == type_ && one["status"] == "True");
@@ -232,7 +233,7 @@ pub(crate) fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
         object.annotations().contains_key("pv.kubernetes.io/bound-by-controller")
             && object.metadata.uid.as_deref().is_some_and(|uid| volume.ends_with(uid))
     };
-    Ok(ClaimFact {
+    Ok(PvcFact {
         phase: text(&status["phase"]),
         volume: text(&spec["volumeName"]),
         class: text(&spec["storageClassName"]),

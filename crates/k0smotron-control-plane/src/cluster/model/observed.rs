@@ -12,7 +12,7 @@ use workload::{PushFailure, Reach};
 
 use super::desired::Operator;
 use super::facts::{
-    BudgetFact, ClaimFact, ConfigMapFact, NodeFact, Object, PodFact, SecretFact, ServiceFact, SetFact,
+    BudgetFact, ConfigMapFact, NodeFact, Object, PodFact, PvcFact, SecretFact, ServiceFact, StatefulSetFact,
 };
 use super::hosting::Hosting;
 use super::labels::ClusterMetadata;
@@ -76,9 +76,9 @@ pub struct Observed {
     /// Its ConfigMaps.
     pub config_maps: Vec<Object<ConfigMapFact>>,
     /// The StatefulSet of the control plane.
-    pub control_plane: Option<Object<SetFact>>,
+    pub control_plane: Option<Object<StatefulSetFact>>,
     /// The StatefulSet of etcd.
-    pub etcd: Option<Object<SetFact>>,
+    pub etcd: Option<Object<StatefulSetFact>>,
     /// Pods of the control plane.
     pub pods: Vec<Object<PodFact>>,
     /// Pods of etcd.
@@ -88,7 +88,7 @@ pub struct Observed {
     /// The restarts that are due and whose new pods the API server would refuse, at most one for each StatefulSet.
     pub refused_successors: Vec<RefusedSuccessor>,
     /// PVCs of both.
-    pub claims: Vec<Object<ClaimFact>>,
+    pub claims: Vec<Object<PvcFact>>,
     /// Its PodDisruptionBudgets, and those of users in its namespace.
     pub budgets: Vec<Object<BudgetFact>>,
     /// Its NetworkPolicies.
@@ -259,7 +259,7 @@ impl Observed {
     }
 
     /// The StatefulSets, that of etcd first.
-    pub fn sets(&self) -> impl Iterator<Item = &Object<SetFact>> {
+    pub fn sets(&self) -> impl Iterator<Item = &Object<StatefulSetFact>> {
         self.etcd.iter().chain(&self.control_plane)
     }
 
@@ -294,7 +294,7 @@ impl Observed {
     }
 
     /// The PVC of this etcd pod.
-    pub(crate) fn etcd_claim(&self, pod: &str) -> Option<&Object<ClaimFact>> {
+    pub(crate) fn etcd_claim(&self, pod: &str) -> Option<&Object<PvcFact>> {
         self.claims.iter().find(|claim| claim.name.strip_prefix("etcd-data-") == Some(pod))
     }
 
@@ -310,7 +310,7 @@ impl Observed {
     }
 
     /// What the API server has against the next pod of a StatefulSet.
-    pub(crate) fn refusal_in(&self, set: &Object<SetFact>) -> Option<&str> {
+    pub(crate) fn refusal_in(&self, set: &Object<StatefulSetFact>) -> Option<&str> {
         self.missing_pods.as_ref()?.answers.get(&set.name).map(String::as_str)
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 
 /// Only the pod knows the real size of its volume: many provisioners ignore the requested one. The volume needs room for
 /// the database, for its copy during a defragmentation, for a burst of the same size in the write-ahead log, which etcd
@@ -32,6 +32,6 @@ pub fn fit(template: &mut Value) {
 }
 
 /// Whether a StatefulSet has such a template.
-pub fn is_fitted(set: &Object<SetFact>) -> bool {
+pub fn is_fitted(set: &Object<StatefulSetFact>) -> bool {
     set.fact.template.contains("df -Pk /var/lib/k0s/etcd")
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::container::FROM_LOG;
 use super::restricted::LAUNCHER;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{SetFact, main_container};
+use crate::cluster::model::facts::{StatefulSetFact, main_container};
 use crate::cluster::model::labels::Component;
 
 /// The limits of CPU and memory, which a quota may demand.
@@ -22,7 +22,7 @@ const LIMITS: (&str, &str) = ("100m", "64Mi");
 pub fn pods(
     desired: &Desired<'_>,
     template: &Value,
-    live: &SetFact,
+    live: &StatefulSetFact,
     node: Option<&str>,
 ) -> Vec<DynamicObject> {
     let (main, model) = (main_container(&template["spec"]), json!({"spec": {"template": template}}));

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::nats;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, SetFact, list};
+use crate::cluster::model::facts::{Object, StatefulSetFact, list};
 
 /// Annotation of a Cluster: the IDs for its namespace, which count while that cannot be read. Restricted pods have it too.
 pub const POD_USER: &str = "k0smotron.io/pod-user";
@@ -51,7 +51,7 @@ pub fn user(desired: &Desired<'_>) -> Option<PodUser> {
 }
 
 /// Whether the pod template of a StatefulSet is restricted.
-pub fn is_in(set: &Object<SetFact>) -> bool {
+pub fn is_in(set: &Object<StatefulSetFact>) -> bool {
     set.fact.template.contains(&format!("\"{POD_USER}\":"))
 }
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{container, customise, hurry, nats, owner_check, restricted, storage, tuning};
 use crate::cluster::model::desired::{DataVolume, Desired};
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::model::labels::Component;
 
 /// Copies the CAs to where k0s expects them. `server.*` are deleted, so that k0s issues them again for the names in the
@@ -109,7 +109,7 @@ fn hold(desired: &Desired<'_>, version: Option<&Version>) -> String {
 }
 
 /// Whether the pods of a StatefulSet look for [`HAS_DATA`].
-pub fn is_guarded(set: &Object<SetFact>) -> bool {
+pub fn is_guarded(set: &Object<StatefulSetFact>) -> bool {
     set.fact.template.contains(GUARD_START)
 }
 
@@ -168,7 +168,7 @@ pub fn command(desired: &Desired<'_>) -> Vec<String> {
 }
 
 /// Whether the pods of a StatefulSet restart k0s by themselves, which is known also while their data source is not.
-pub fn restarts_itself(set: &Object<SetFact>) -> bool {
+pub fn restarts_itself(set: &Object<StatefulSetFact>) -> bool {
     let [program, seconds] = TIME_LIMIT;
     let template = &set.fact.template;
     template.contains(&limited_exec()) || template.contains(&format!("[{program:?},{seconds:?},"))

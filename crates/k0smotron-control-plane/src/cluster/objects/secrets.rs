@@ -14,7 +14,7 @@ use serde_json::json;
 use workload::keys::{pair_data, secret_body};
 
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::labels::{ClusterMetadata, Component};
 
 /// Annotation of a generated CA: the CAs are copied for kept PVCs at once, and not only at a rollout or the deletion.
@@ -38,7 +38,7 @@ pub(in crate::cluster) fn kept<'a>(
     metadata: &ClusterMetadata,
     name: &str,
     data: Vec<(String, Vec<u8>)>,
-    claims: impl Iterator<Item = &'a Object<ClaimFact>>,
+    claims: impl Iterator<Item = &'a Object<PvcFact>>,
 ) -> DynamicObject {
     let data: BTreeMap<_, _> = data.into_iter().map(|(entry, bytes)| (entry, ByteString(bytes))).collect();
     let body = json!({"type": "Opaque", "data": data});
@@ -48,7 +48,7 @@ pub(in crate::cluster) fn kept<'a>(
 }
 
 /// The reference by which a PVC owns that copy.
-pub(in crate::cluster) fn as_owner(claim: &Object<ClaimFact>) -> OwnerReference {
+pub(in crate::cluster) fn as_owner(claim: &Object<PvcFact>) -> OwnerReference {
     OwnerReference {
         api_version: "v1".to_owned(),
         kind: "PersistentVolumeClaim".to_owned(),

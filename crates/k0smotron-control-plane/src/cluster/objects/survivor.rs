@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::etcd::peers;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{SetFact, main_container};
+use crate::cluster::model::facts::{StatefulSetFact, main_container};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::quorum::{QuorumRecovery, Stage};
 
@@ -35,7 +35,12 @@ while sleep 1; do :; done
 
 /// The pod of this name. It is one of etcd with another command, so it fits the same nodes, quotas and policies. It shows its
 /// success by being Ready, because an injected sidecar would keep it from ending.
-pub fn pod(desired: &Desired<'_>, name: &str, etcd: &SetFact, recovery: &QuorumRecovery) -> DynamicObject {
+pub fn pod(
+    desired: &Desired<'_>,
+    name: &str,
+    etcd: &StatefulSetFact,
+    recovery: &QuorumRecovery,
+) -> DynamicObject {
     let QuorumRecovery { stage, survivor, confirmation, bump, .. } = recovery;
     let mut template = etcd.template();
     let mut spec = template["spec"].take();

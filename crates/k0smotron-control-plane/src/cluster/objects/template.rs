@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use k0s::digest;
 use serde_json::Value;
 
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 
 /// Annotation: digest of what the template was built from, see [`super::inputs`].
 pub const INPUTS: &str = "k0smotron.io/template-inputs";
@@ -48,7 +48,7 @@ pub struct Template {
 
 impl Template {
     /// The one that a StatefulSet has.
-    pub fn of(live: &Object<SetFact>) -> Self {
+    pub fn of(live: &Object<StatefulSetFact>) -> Self {
         let mut annotations = live.annotations.clone();
         annotations.remove(reconcile::STORED_FORM);
         Self { body: live.fact.template(), annotations, is_new: false }
@@ -56,7 +56,7 @@ impl Template {
 
     /// Keeps [`MOVED`] through another change, while some of these pods may still have the former address.
     #[must_use]
-    pub fn still_moving(mut self, live: Option<&Object<SetFact>>, pods: &[Object<PodFact>]) -> Self {
+    pub fn still_moving(mut self, live: Option<&Object<StatefulSetFact>>, pods: &[Object<PodFact>]) -> Self {
         let moved = live.filter(|live| live.annotation(MOVED).is_some());
         if moved.is_some_and(|live| {
             !live.fact.current || pods.iter().any(|pod| pod.fact.revision != live.fact.update_revision)
@@ -90,7 +90,7 @@ pub struct Candidate {
 }
 
 /// The template to use; `None` if there is none yet and the new one is held back.
-pub fn choose(live: Option<&Object<SetFact>>, candidate: Candidate) -> Option<Template> {
+pub fn choose(live: Option<&Object<StatefulSetFact>>, candidate: Candidate) -> Option<Template> {
     let Candidate { inputs, endpoint, has_both_families, trusted_cas, network, data_source, body, held_back } =
         candidate;
     let rendered = digest(&body);
@@ -107,7 +107,7 @@ pub fn choose(live: Option<&Object<SetFact>>, candidate: Candidate) -> Option<Te
     ];
     let mut annotations: BTreeMap<_, _> =
         written.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))).collect();
-    let is = |live: &Object<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
+    let is = |live: &Object<StatefulSetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
     if let Some(live) = live {
         let new_family = is(live, LACKS_A_FAMILY, "true") && has_both_families == Some(true);
         let same = is(live, INPUTS, &inputs) && is(live, ENDPOINT, &endpoint) && !new_family;
@@ -169,8 +169,12 @@ mod tests {
         }
     }
 
-    fn live(template: &Template) -> Object<SetFact> {
-        let fact = SetFact { replicas: 1, template: template.body.to_string(), ..SetFact::default() };
+    fn live(template: &Template) -> Object<StatefulSetFact> {
+        let fact = StatefulSetFact {
+            replicas: 1,
+            template: template.body.to_string(),
+            ..StatefulSetFact::default()
+        };
         Object { annotations: template.annotations.clone(), fact, ..Object::default() }
     }
 

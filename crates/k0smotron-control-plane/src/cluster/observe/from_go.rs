@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use reconcile::{Entry, ObjectId, Reads};
 
 use super::{Reader, all};
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
@@ -23,7 +23,7 @@ impl Reader<'_> {
         observed.metadata.go = recognition::inherited(observed);
         // PVCs outlive the StatefulSets whose selectors lead to them.
         let uid = &*observed.metadata.uid;
-        let by_uid = |claim: &Entry<ClaimFact>| Vec::from_iter(claim.label(CLUSTER_UID).map(str::to_owned));
+        let by_uid = |claim: &Entry<PvcFact>| Vec::from_iter(claim.label(CLUSTER_UID).map(str::to_owned));
         let cached = || hosted.claims.find_in(&reconcile.key.namespace, by_uid, &[uid]);
         let is_new = |claim: &str| observed.claims.iter().all(|known| known.name != claim);
         let has_more = || cached().iter().any(|it| is_new(it.name()));

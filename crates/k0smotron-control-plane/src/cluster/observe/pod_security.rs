@@ -9,7 +9,7 @@ use k8s_openapi::api::storage::v1::CSIDriver;
 use kube::{Api, ResourceExt as _};
 
 use super::Reader;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::pods::switch;
 
@@ -57,7 +57,7 @@ impl Reader<'_> {
     pub(super) async fn volume_against_switch(
         &self,
         observed: &Observed,
-        claims: Vec<&Object<ClaimFact>>,
+        claims: Vec<&Object<PvcFact>>,
     ) -> anyhow::Result<Option<ValidationError>> {
         let volumes = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
         for claim in claims {

@@ -6,7 +6,7 @@ use reconcile::Key;
 use workload::HostingPlace;
 
 use super::Reader;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory;
@@ -26,7 +26,11 @@ impl Reader<'_> {
         Ok(())
     }
 
-    async fn recorded_set(&self, observed: &Observed, set: &str) -> anyhow::Result<Option<Object<SetFact>>> {
+    async fn recorded_set(
+        &self,
+        observed: &Observed,
+        set: &str,
+    ) -> anyhow::Result<Option<Object<StatefulSetFact>>> {
         let Some(record) = replacement::record_of(observed, set) else { return Ok(None) };
         let secret = self.hosted.read_secret(&observed.metadata.namespace, &record.name).await?;
         Ok(secret.and_then(|secret| replacement::read(observed, set, secret)))

@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 use super::action::Action;
 use super::from_go;
 use crate::cluster::decide::PodRestart;
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::Template;
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::permits::{Disruption, Permit, Set, Urgency};
+use crate::cluster::rules::permits::{Disruption, Permit, StatefulSetRole, Urgency};
 use crate::cluster::rules::pods::surplus;
 use crate::cluster::rules::storage::volumes;
 use crate::cluster::situation::Situation;
@@ -40,16 +40,16 @@ pub fn delete_pod(_: Permit, observed: &Observed, pod: &Object<PodFact>) -> Effe
     delete::<Pod>(observed, &pod.name, &pod.uid)
 }
 
-pub fn delete_claim(_: Permit, observed: &Observed, claim: &Object<ClaimFact>) -> Effect<Action> {
+pub fn delete_claim(_: Permit, observed: &Observed, claim: &Object<PvcFact>) -> Effect<Action> {
     delete::<PersistentVolumeClaim>(observed, &claim.name, &claim.uid)
 }
 
-pub fn delete_set(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Action> {
+pub fn delete_set(_: Permit, observed: &Observed, set: &Object<StatefulSetFact>) -> Effect<Action> {
     delete::<StatefulSet>(observed, &set.name, &set.uid)
 }
 
 /// Scales a StatefulSet to zero without declaring it.
-pub fn stop(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Action> {
+pub fn stop(_: Permit, observed: &Observed, set: &Object<StatefulSetFact>) -> Effect<Action> {
     let what = ObjectId::of::<StatefulSet>(&observed.metadata.namespace, &set.name);
     Effect::Patch { what, guard: Guard::Uid(set.uid.clone()), patch: json!({"spec": {"replicas": 0}}) }
 }
@@ -57,12 +57,13 @@ pub fn stop(_: Permit, observed: &Observed, set: &Object<SetFact>) -> Effect<Act
 /// Declares a StatefulSet. It keeps its size if a smaller one is not permitted.
 pub fn declare_set(
     situation: &Situation<'_>,
-    set: Set,
+    set: StatefulSetRole,
     replicas: i32,
     template: &Template,
 ) -> Option<Effect<Action>> {
     let Situation { observed, desired, .. } = situation;
-    let (live, part) = (set.of(observed), if set == Set::Etcd { Part::Etcd } else { Part::ControlPlane });
+    let (live, part) =
+        (set.of(observed), if set == StatefulSetRole::Etcd { Part::Etcd } else { Part::ControlPlane });
     let disruption = if replicas == 0 { Disruption::ScaleToZero(set) } else { Disruption::ScaleDown };
     let least = live.filter(|_| situation.permit(disruption).is_err()).map_or(0, |live| live.fact.replicas);
     if go_template::stays(template) {
@@ -82,7 +83,7 @@ pub fn surplus_pods(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let unneeded =
         surplus::stuck(observed).into_iter().filter(|pod| pod.ordinal() >= Some(situation.replicas));
     let permit = |pod: &Object<PodFact>| match pod.fact.ready_since {
-        Some(_) => situation.permit(Disruption::Restart(Set::ControlPlane, Urgency::Repair)),
+        Some(_) => situation.permit(Disruption::Restart(StatefulSetRole::ControlPlane, Urgency::Repair)),
         None => situation.permit(Disruption::ScaleDown),
     };
     unneeded.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, observed, pod))).collect()

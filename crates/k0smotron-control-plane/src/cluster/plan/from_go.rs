@@ -16,7 +16,7 @@ use takeover::hosted::{KEPT, Record as TakeOverRecord, TAKEN_OVER};
 
 use super::action::Action;
 use super::{ClusterPlan, hosting, objects, remove, until};
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::observed::Observed;
@@ -174,7 +174,7 @@ fn adopt_kubeconfig(observed: &Observed) -> Option<Effect<Action>> {
 
 fn record(
     Situation { observed, desired, certificates, .. }: &Situation<'_>,
-    set: &Object<SetFact>,
+    set: &Object<StatefulSetFact>,
 ) -> TakeOverRecord {
     let former = recognition::record(Some(set));
     let proxy = desired.spec.routing().and(observed.secret(&desired.names.worker_proxy()));
@@ -190,14 +190,18 @@ fn record(
 }
 
 /// The write for a StatefulSet that stays kept.
-pub(super) fn resize(observed: &Observed, set: &Object<SetFact>, replicas: i32) -> Option<Effect<Action>> {
+pub(super) fn resize(
+    observed: &Observed,
+    set: &Object<StatefulSetFact>,
+    replicas: i32,
+) -> Option<Effect<Action>> {
     Some(patch(observed, Kind::StatefulSet, set, go_template::patch(set, replicas)?))
 }
 
 /// What comes before the apply that converts a StatefulSet.
 pub(super) fn prepare(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let observed = situation.observed;
-    let prepare = |(set, template): (&Option<Object<SetFact>>, &Option<Template>)| {
+    let prepare = |(set, template): (&Option<Object<StatefulSetFact>>, &Option<Template>)| {
         let (set, template) = set.as_ref().zip(template.as_ref())?;
         // Somebody may have prepared a converted one for the way back, and then stayed with us.
         let is_due = go_template::is_in(set) || set.fact.go.as_ref()?.rolls_itself;

@@ -10,7 +10,7 @@ use super::action::Action;
 use super::prune::{prune, switched_off};
 use super::{ClusterPlan, annotate_cluster, disrupt, from_go, prune_routes};
 use crate::cluster::decide::Step;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
@@ -24,7 +24,7 @@ use crate::cluster::rules::etcd::survivor::{is_looked_for, lacks_record};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, kept_cas, marks, retention, self_growth};
-use crate::cluster::rules::{mode::Mode, nodes::only_copy, permits::Set, pods::budgets};
+use crate::cluster::rules::{mode::Mode, nodes::only_copy, permits::StatefulSetRole, pods::budgets};
 use crate::cluster::situation::{Situation, former_routes};
 
 /// What does not depend on the address of the Service: the finalizer, the Service itself, the choices of image and volume,
@@ -176,7 +176,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         }
         Part::Etcd => disrupt::declare_set(
             situation,
-            Set::Etcd,
+            StatefulSetRole::Etcd,
             etcd_replicas(situation, step, record)?,
             situation.etcd_template.as_ref()?,
         ),
@@ -186,7 +186,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
                 .as_ref()
                 .filter(|it| situation.config_secret.is_some() || go_template::stays(it))?;
             let replicas = if *step == Step::Surge { 2 } else { situation.replicas };
-            disrupt::declare_set(situation, Set::ControlPlane, replicas, template)
+            disrupt::declare_set(situation, StatefulSetRole::ControlPlane, replicas, template)
         }
         Part::AcceptedSpec => {
             // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
@@ -214,7 +214,7 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
 }
 
 /// Labels a PVC with the uid and the labels of the cluster.
-pub(super) fn label(observed: &Observed, claim: &Object<ClaimFact>) -> Effect<Action> {
+pub(super) fn label(observed: &Observed, claim: &Object<PvcFact>) -> Effect<Action> {
     let what = ObjectId::of::<PersistentVolumeClaim>(&observed.metadata.namespace, &claim.name);
     let mut object = part_of(&what, &claim.uid, json!({}));
     object.metadata.labels = Some(claims::labels(observed));

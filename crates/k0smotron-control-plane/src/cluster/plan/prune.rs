@@ -7,7 +7,7 @@ use reconcile::Effect;
 
 use super::action::Action;
 use super::remove;
-use crate::cluster::model::facts::{Object, SecretFact, ServiceFact, SetFact};
+use crate::cluster::model::facts::{Object, SecretFact, ServiceFact, StatefulSetFact};
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::from_go::go_template;
@@ -36,7 +36,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
             observed.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));
         effects.extend(unused.map(|secret| remove::<Secret>(observed, &secret.name, &secret.uid)));
     }
-    let is_replaced = |set: &Object<SetFact>| {
+    let is_replaced = |set: &Object<StatefulSetFact>| {
         let outdated = |growth: &Growth<'_>| growth.set().name == set.name && growth.size.differs();
         set.deleting || set.fact.recorded || situation.growths.iter().any(outdated)
     };

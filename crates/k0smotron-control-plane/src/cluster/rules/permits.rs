@@ -1,23 +1,23 @@
 //! The preflight of every disruption: one table says which state blocks it (H-103).
 
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 
 /// One of the two StatefulSets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Set {
+pub enum StatefulSetRole {
     ControlPlane,
     Etcd,
 }
 
-impl Set {
+impl StatefulSetRole {
     pub const BOTH: [Self; 2] = [Self::Etcd, Self::ControlPlane];
 
     pub fn pods(self, observed: &Observed) -> &[Object<PodFact>] {
         if self == Self::Etcd { &observed.etcd_pods } else { &observed.pods }
     }
 
-    pub fn of(self, observed: &Observed) -> Option<&Object<SetFact>> {
+    pub fn of(self, observed: &Observed) -> Option<&Object<StatefulSetFact>> {
         if self == Self::Etcd { observed.etcd.as_ref() } else { observed.control_plane.as_ref() }
     }
 }
@@ -37,20 +37,20 @@ pub enum Urgency {
 /// What can cost a pod, the quorum or data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disruption {
-    NewTemplate(Set, Urgency),
-    Restart(Set, Urgency),
+    NewTemplate(StatefulSetRole, Urgency),
+    Restart(StatefulSetRole, Urgency),
     Surge(Urgency),
     ForceDelete,
     /// Removes pods that hold no data which counts.
     ScaleDown,
     Hibernate,
-    ScaleToZero(Set),
+    ScaleToZero(StatefulSetRole),
     /// Removes an etcd member that still has its data.
     RemoveMember,
     /// Stops all pods, and gives up all members of etcd but one.
     RecoverQuorum,
     /// Creates a StatefulSet again, for larger volumes.
-    Recreate(Set, Urgency),
+    Recreate(StatefulSetRole, Urgency),
     /// Deletes PVCs that have never had a volume and their StatefulSet, in a cluster that has never served.
     CorrectVolumes,
     Defragment(Urgency),
@@ -69,23 +69,23 @@ pub enum Blocker {
     /// A database that matters is on the emptyDir of the pod that would be replaced.
     DatabaseOnEmptyDir,
     /// The only copy of the data is on a cordoned node, on which no new pod could start.
-    NodeDraining(Set),
+    NodeDraining(StatefulSetRole),
     /// The database cannot spare the deleted PVCs that these pods keep alive.
-    PvcsDeleted(Set),
+    PvcsDeleted(StatefulSetRole),
     AnyPvcDeleted,
     UpgradeBlocked,
     EtcdUpgradeBlocked,
     /// The image of the new template is being tried, or has failed that.
     ImageUnproven,
     /// The new template would begin a minor upgrade, and the Snapshot before that is not stored.
-    SnapshotMissing(Set),
+    SnapshotMissing(StatefulSetRole),
     /// The cluster is meant to have no pods.
     Down,
     TemplateHeldBack,
     /// The StatefulSet is about to get another template, perhaps because a mistake was taken back.
-    TemplateChanging(Set),
+    TemplateChanging(StatefulSetRole),
     /// The API server would refuse the pod that follows a restart.
-    SuccessorRefused(Set),
+    SuccessorRefused(StatefulSetRole),
     MostNodesDown,
     /// A pod cannot be stopped, and a member in it may come back by itself.
     PodOnDeadNode,
@@ -113,22 +113,22 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::DataSourceMissing,
     Blocker::DataEndsWithPods,
     Blocker::DatabaseOnEmptyDir,
-    Blocker::NodeDraining(Set::ControlPlane),
-    Blocker::NodeDraining(Set::Etcd),
-    Blocker::PvcsDeleted(Set::ControlPlane),
-    Blocker::PvcsDeleted(Set::Etcd),
+    Blocker::NodeDraining(StatefulSetRole::ControlPlane),
+    Blocker::NodeDraining(StatefulSetRole::Etcd),
+    Blocker::PvcsDeleted(StatefulSetRole::ControlPlane),
+    Blocker::PvcsDeleted(StatefulSetRole::Etcd),
     Blocker::AnyPvcDeleted,
     Blocker::UpgradeBlocked,
     Blocker::EtcdUpgradeBlocked,
     Blocker::ImageUnproven,
-    Blocker::SnapshotMissing(Set::ControlPlane),
-    Blocker::SnapshotMissing(Set::Etcd),
+    Blocker::SnapshotMissing(StatefulSetRole::ControlPlane),
+    Blocker::SnapshotMissing(StatefulSetRole::Etcd),
     Blocker::Down,
     Blocker::TemplateHeldBack,
-    Blocker::TemplateChanging(Set::ControlPlane),
-    Blocker::TemplateChanging(Set::Etcd),
-    Blocker::SuccessorRefused(Set::ControlPlane),
-    Blocker::SuccessorRefused(Set::Etcd),
+    Blocker::TemplateChanging(StatefulSetRole::ControlPlane),
+    Blocker::TemplateChanging(StatefulSetRole::Etcd),
+    Blocker::SuccessorRefused(StatefulSetRole::ControlPlane),
+    Blocker::SuccessorRefused(StatefulSetRole::Etcd),
     Blocker::MostNodesDown,
     Blocker::PodOnDeadNode,
     Blocker::QuorumLost,
@@ -147,7 +147,7 @@ pub const BLOCKERS: &[Blocker] = &[
 /// The table.
 #[allow(clippy::enum_glob_use)] // it reads as a table only without the prefixes
 pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
-    use {Blocker::*, Disruption::*, Set::*, Urgency::*};
+    use {Blocker::*, Disruption::*, StatefulSetRole::*, Urgency::*};
     let is = |any: &[Blocker]| any.contains(&blocker);
     let like = |other| blocks(blocker, other);
     match disruption {

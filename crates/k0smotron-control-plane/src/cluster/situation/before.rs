@@ -4,7 +4,7 @@ use cluster_api::ValidationError;
 
 use super::Situation;
 use crate::cluster::rules::from_go::conversion::Conversion;
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 use crate::cluster::rules::pods::image_check::{self, State};
 use crate::cluster::rules::recovery::before;
 use crate::cluster::rules::storage::data_volume;
@@ -20,8 +20,10 @@ impl Situation<'_> {
         self.image_check =
             self.template.as_ref().and_then(|it| image_check::of(self.observed, &self.desired, it));
         if !self.image_is_unproven() {
-            let chosen =
-                [(Set::ControlPlane, self.template.as_ref()), (Set::Etcd, self.etcd_template.as_ref())];
+            let chosen = [
+                (StatefulSetRole::ControlPlane, self.template.as_ref()),
+                (StatefulSetRole::Etcd, self.etcd_template.as_ref()),
+            ];
             self.held_upgrade = before::upgrade(self.observed, chosen);
             if self.held_upgrade.is_none() {
                 return Ok(());

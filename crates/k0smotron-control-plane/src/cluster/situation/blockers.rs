@@ -7,7 +7,7 @@ use crate::cluster::rules::etcd::membership::MemberStep;
 use crate::cluster::rules::etcd::survivor;
 use crate::cluster::rules::mode;
 use crate::cluster::rules::nodes::{dead, only_copy};
-use crate::cluster::rules::permits::{self, Blocker, Disruption, Permit, Set};
+use crate::cluster::rules::permits::{self, Blocker, Disruption, Permit, StatefulSetRole};
 use crate::cluster::rules::pods::rollout::Restart;
 use crate::cluster::rules::pods::{hibernation, surge, switch, upgrade, window};
 use crate::cluster::rules::storage::{database_in_pod, deleted};
@@ -18,8 +18,8 @@ impl Situation<'_> {
     }
 
     /// The StatefulSet that holds the database, if any does.
-    pub(in crate::cluster) fn database(&self) -> Set {
-        if self.desired.runs_etcd() { Set::Etcd } else { Set::ControlPlane }
+    pub(in crate::cluster) fn database(&self) -> StatefulSetRole {
+        if self.desired.runs_etcd() { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane }
     }
 
     fn has(&self, blocker: Blocker) -> bool {
@@ -52,10 +52,12 @@ impl Situation<'_> {
                 mode::is_down(observed) && !(observed.stops_for_quorum() && observed.etcd.is_none())
             }
             Blocker::TemplateHeldBack => self.templates_held_back,
-            Blocker::TemplateChanging(Set::ControlPlane) => {
+            Blocker::TemplateChanging(StatefulSetRole::ControlPlane) => {
                 self.template.as_ref().is_some_and(|it| it.is_new)
             }
-            Blocker::TemplateChanging(Set::Etcd) => self.etcd_template.as_ref().is_some_and(|it| it.is_new),
+            Blocker::TemplateChanging(StatefulSetRole::Etcd) => {
+                self.etcd_template.as_ref().is_some_and(|it| it.is_new)
+            }
             Blocker::SuccessorRefused(set) => set.of(observed).is_some_and(|set| {
                 observed.refused_successors.iter().any(|refused| refused.revision == set.fact.update_revision)
             }),

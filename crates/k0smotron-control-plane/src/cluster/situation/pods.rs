@@ -9,7 +9,7 @@ use crate::cluster::objects::script;
 use crate::cluster::rules::from_go::{conversion::Conversion, go_template, keys};
 use crate::cluster::rules::mode::{self, Cause, Mode};
 use crate::cluster::rules::nodes::dead;
-use crate::cluster::rules::permits::{Disruption, Set, Urgency};
+use crate::cluster::rules::permits::{Disruption, StatefulSetRole, Urgency};
 use crate::cluster::rules::pods::rollout::{Expiry, Restart, Rollout};
 use crate::cluster::rules::pods::{hibernation, surge, window};
 use crate::cluster::rules::rotation;
@@ -58,10 +58,10 @@ impl Situation<'_> {
     }
 
     /// The next restart in a StatefulSet. None is pending where not even a repair is permitted, so nothing waits for it.
-    pub(super) fn next_restart(&self, set: Set) -> (Restart, Urgency) {
+    pub(super) fn next_restart(&self, set: StatefulSetRole) -> (Restart, Urgency) {
         let observed = self.observed;
         let mut pods = observed.placement.reachable(set.pods(observed));
-        let (rollout, urgency) = if set == Set::Etcd {
+        let (rollout, urgency) = if set == StatefulSetRole::Etcd {
             (self.etcd_rollout(&pods), self.etcd_urgency())
         } else {
             // Pods that the StatefulSet is about to remove need no restart, and those that it would not create again get none.
@@ -99,13 +99,13 @@ impl Situation<'_> {
         if self.observed.space.usage.is_some_and(|it| it.is_full) {
             Urgency::Urgent
         } else {
-            self.urgency(Set::Etcd)
+            self.urgency(StatefulSetRole::Etcd)
         }
     }
 
     /// A database whose volumes grow by themselves gets the space before it is full (H-129).
-    fn urgency(&self, set: Set) -> Urgency {
-        let is_replaced = set == Set::Etcd
+    fn urgency(&self, set: StatefulSetRole) -> Urgency {
+        let is_replaced = set == StatefulSetRole::Etcd
             && self.growths.first().is_some_and(|it| {
                 it.stage() == Stage::ReplacingStatefulSet && it.set().name == self.desired.names.etcd()
             });
@@ -144,7 +144,8 @@ impl Situation<'_> {
             parallel: self.desired.runs_nats(),
             deadline: self.deadline(),
             closed_until: window::closed_until(self.desired.spec, self.observed.now).filter(|_| {
-                !surge::has_begun(self.observed) && self.urgency(Set::ControlPlane) == Urgency::Routine
+                !surge::has_begun(self.observed)
+                    && self.urgency(StatefulSetRole::ControlPlane) == Urgency::Routine
             }),
             now: self.observed.now,
         })

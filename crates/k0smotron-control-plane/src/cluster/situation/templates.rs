@@ -8,7 +8,7 @@ use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, Template};
 use crate::cluster::objects::{self, customise, etcd_quota, inputs};
 use crate::cluster::rules::from_go::conversion::{self, Conversion};
-use crate::cluster::rules::permits::{Disruption, Set, Urgency};
+use crate::cluster::rules::permits::{Disruption, StatefulSetRole, Urgency};
 use crate::cluster::rules::pods::{correction, hibernation, images, rollback, surge, upgrade};
 use crate::cluster::rules::storage::{lists, space};
 
@@ -16,7 +16,8 @@ impl Situation<'_> {
     pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
         self.desired.without_watch_cache =
             lists::need_the_database(self.observed) && !self.keeps_watch_cache();
-        let held_back = self.permit(Disruption::NewTemplate(Set::ControlPlane, Urgency::Routine)).is_err();
+        let held_back =
+            self.permit(Disruption::NewTemplate(StatefulSetRole::ControlPlane, Urgency::Routine)).is_err();
         if let Some(endpoint) = self
             .discovered()
             .filter(|_| !held_back && self.observed.metadata.go.is_some())
@@ -45,9 +46,11 @@ impl Situation<'_> {
                     )?),
                     held_back,
                 };
-                correction::choose(self.observed, &self.desired, Set::ControlPlane, candidate)
+                correction::choose(self.observed, &self.desired, StatefulSetRole::ControlPlane, candidate)
                     .map(|template| template.still_moving(live, &self.observed.pods))
-                    .map(|template| rollback::guard(self.observed, Set::ControlPlane, template, held_back))
+                    .map(|template| {
+                        rollback::guard(self.observed, StatefulSetRole::ControlPlane, template, held_back)
+                    })
                     .map(|template| surge::with_check(self.observed, template))
             }
             None => live.map(Template::of),
@@ -71,7 +74,8 @@ impl Situation<'_> {
     }
 
     fn choose_etcd_template(&mut self, trusted_cas: String) -> Result<(), ValidationError> {
-        let held_back = self.permit(Disruption::NewTemplate(Set::Etcd, self.etcd_urgency())).is_err();
+        let held_back =
+            self.permit(Disruption::NewTemplate(StatefulSetRole::Etcd, self.etcd_urgency())).is_err();
         if conversion::etcd_stays(self.observed, &self.desired) {
             self.etcd_template = self.observed.etcd.as_ref().map(Template::of);
         } else if self.desired.runs_etcd() {
@@ -96,9 +100,12 @@ impl Situation<'_> {
                 body: images::recorded(customise::template(&self.desired, customise::ETCD, body)?),
                 held_back,
             };
-            self.etcd_template = correction::choose(self.observed, &self.desired, Set::Etcd, candidate)
-                .map(|template| upgrade::with_way_back(self.observed, template))
-                .map(|template| rollback::guard(self.observed, Set::Etcd, template, held_back));
+            self.etcd_template =
+                correction::choose(self.observed, &self.desired, StatefulSetRole::Etcd, candidate)
+                    .map(|template| upgrade::with_way_back(self.observed, template))
+                    .map(|template| {
+                        rollback::guard(self.observed, StatefulSetRole::Etcd, template, held_back)
+                    });
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use api::reasons::cluster::{
 use cluster_api::Reason;
 use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
 
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::objects::template::Template;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::situation::Situation;
@@ -128,7 +128,7 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
             endpoint.node.is_some() && observed.status.endpoint.as_ref().is_some_and(|it| it.node.is_some());
         events.push(Event { warning, ..Event::normal(event::ENDPOINT_CHANGED, message) });
     }
-    let rolls_out = |set: &Option<Object<SetFact>>, template: &Option<Template>| {
+    let rolls_out = |set: &Option<Object<StatefulSetFact>>, template: &Option<Template>| {
         set.is_some() && template.as_ref().is_some_and(|template| template.is_new)
     };
     if rolls_out(&observed.control_plane, &situation.template) {

@@ -1,12 +1,15 @@
 //! Why a restart that is due does not happen.
 
-use crate::cluster::rules::permits::{Blocker, Disruption, Set};
+use crate::cluster::rules::permits::{Blocker, Disruption, StatefulSetRole};
 use crate::cluster::rules::pods::rollout::Restart;
 use crate::cluster::situation::Situation;
 
 /// What to append to the progress of a rollout. It asks the table of permits, as the decision does.
 pub(super) fn remark(situation: &Situation<'_>) -> String {
-    let restarts = [(Set::Etcd, &situation.etcd_restart), (Set::ControlPlane, &situation.restart)];
+    let restarts = [
+        (StatefulSetRole::Etcd, &situation.etcd_restart),
+        (StatefulSetRole::ControlPlane, &situation.restart),
+    ];
     let due = restarts.into_iter().find(|(_, (restart, _))| *restart != Restart::Nothing);
     let blocker =
         due.and_then(|(set, (_, urgency))| situation.permit(Disruption::Restart(set, *urgency)).err());

@@ -3,7 +3,7 @@
 use reconcile::Effect;
 
 use super::world::{effects, named, serving, with_spec};
-use crate::cluster::model::facts::ClaimFact;
+use crate::cluster::model::facts::PvcFact;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::recovery::before::start_without_upgrade;
@@ -59,7 +59,7 @@ fn h122_a_deletion_that_has_missed_its_snapshot_says_so() {
 fn h160_by_default_a_deletion_does_not_wait_for_sqlite_on_a_deleted_pvc() {
     let spec = "storage: {type: kine}\nbackup: {encryptionSecretName: key, s3: {bucket: b, secretName: s3}}";
     let mut observed = Observed { deleting: true, ..serving(spec) };
-    let bound = ClaimFact { phase: "Bound".into(), volume: "a".into(), ..ClaimFact::default() };
+    let bound = PvcFact { phase: "Bound".into(), volume: "a".into(), ..PvcFact::default() };
     observed.claims = vec![named(&observed, "kmc-one-kmc-one-0", bound)];
     assert_eq!(plan(&observed).step, "TakingSnapshot");
     observed.claims[0].deleting = true;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use snapshot_access::before::Occasion;
 
 use super::world::{self, after, applied, effects, exposed, named, running, with_keys, with_spec};
-use crate::cluster::model::facts::{ClaimFact, NodeFact, Object};
+use crate::cluster::model::facts::{NodeFact, Object, PvcFact};
 use crate::cluster::model::placement::{Host, LocalData};
 use crate::cluster::model::storage::{Credentials, Source};
 use crate::cluster::observe::Observed;
@@ -84,7 +84,7 @@ fn h152_a_pvc_that_has_never_had_a_volume_is_not_called_the_database() {
     observed.claims.push(named(
         &observed,
         "kmc-one-kmc-one-0",
-        ClaimFact { phase: "Pending".into(), ..ClaimFact::default() },
+        PvcFact { phase: "Pending".into(), ..PvcFact::default() },
     ));
     observed.choice.claim = None;
     let (_, message) = condition(&following(observed, ON_EMPTY_DIR), reconciled::TYPE);
@@ -138,7 +138,7 @@ fn h153_the_successor_of_a_lost_pod_is_stopped() {
 fn h154_a_labelled_pvc_takes_the_place_of_the_empty_dir_with_the_next_stateful_set() {
     for spec in [SQLITE, ON_EMPTY_DIR] {
         let mut observed = world::serving(ON_EMPTY_DIR);
-        let bound = ClaimFact { phase: "Bound".into(), volume: "a".into(), ..ClaimFact::default() };
+        let bound = PvcFact { phase: "Bound".into(), volume: "a".into(), ..PvcFact::default() };
         observed.claims.push(named(&observed, "kmc-one-kmc-one-0", bound));
         assert_eq!(size(&applied(&following(observed.clone(), spec), SET)), &Value::Null);
         let replaced = following(Observed { control_plane: None, pods: Vec::new(), ..observed }, spec);
@@ -151,7 +151,7 @@ fn h154_a_labelled_pvc_takes_the_place_of_the_empty_dir_with_the_next_stateful_s
 #[test]
 fn h154_a_cluster_that_reuses_the_pvc_of_a_moved_database_mounts_it() {
     let mut observed = new(ON_EMPTY_DIR);
-    let bound = ClaimFact { phase: "Bound".into(), volume: "a".into(), ..ClaimFact::default() };
+    let bound = PvcFact { phase: "Bound".into(), volume: "a".into(), ..PvcFact::default() };
     let mut claim = named(&observed, "kmc-one-kmc-one-0", bound);
     claim.labels.insert(api::records::CLUSTER_UID.into(), "former".into());
     observed.claims.push(claim);
@@ -169,7 +169,7 @@ fn h155_the_only_copy_on_a_cordoned_node_is_neither_evicted_nor_restarted() {
     observed.claims.push(named(
         &observed,
         "kmc-one-kmc-one-0",
-        ClaimFact { phase: "Bound".into(), ..ClaimFact::default() },
+        PvcFact { phase: "Bound".into(), ..PvcFact::default() },
     ));
     assert!(!refuses_evictions(&observed, "kmc-one"));
     let local = LocalData { node: "a".into(), is_draining: true, has_alternative: true };
@@ -273,7 +273,7 @@ fn h157_volumes_that_could_never_grow_begin_larger() {
 fn with_claim(mut observed: Observed, name: &str, size: &str) -> Observed {
     let (requested, capacity) = (size.to_owned(), size.to_owned());
     let bound =
-        ClaimFact { phase: "Bound".into(), volume: "a".into(), requested, capacity, ..ClaimFact::default() };
+        PvcFact { phase: "Bound".into(), volume: "a".into(), requested, capacity, ..PvcFact::default() };
     observed.claims.push(named(&observed, name, bound));
     observed
 }

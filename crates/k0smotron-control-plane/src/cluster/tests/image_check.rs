@@ -25,7 +25,7 @@ const NO_LAUNCHER: &str = "k0s-launcher: not found; the image lacks k0s-launcher
 fn asked_for(storage: &str, change: &str) -> Observed {
     let mut observed = settled(&format!("{NOW}\n{storage}"));
     if storage == SQLITE {
-        let bound = facts::ClaimFact { phase: "Bound".into(), volume: "data".into(), ..Default::default() };
+        let bound = facts::PvcFact { phase: "Bound".into(), volume: "data".into(), ..Default::default() };
         observed.claims.push(named(&observed, &claims::first_with_data(&desired(&observed)), bound));
     }
     observed.operator.unpacked_k0s_image = Some("own/k0s".into());

@@ -2,7 +2,7 @@
 
 use super::settled::{ETCD, SQLITE, condition, settled, store_template};
 use super::world::{applied, effects, named, reconciled, running, with_spec};
-use crate::cluster::model::facts::ClaimFact;
+use crate::cluster::model::facts::PvcFact;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::{nats, script};
@@ -138,7 +138,7 @@ fn a_single_replica_of_nats_does_not_start_on_an_empty_volume() {
 fn on_nats(replicas: usize) -> Observed {
     let mut observed =
         settled(&format!("version: v1.36.3+k0s.2\nstorage: {{type: nats}}\nreplicas: {replicas}"));
-    let bound = ClaimFact { phase: "Bound".into(), ..ClaimFact::default() };
+    let bound = PvcFact { phase: "Bound".into(), ..PvcFact::default() };
     let claim = |n| named(&observed, &format!("{}-kmc-one-{n}", nats::CLAIM), bound.clone());
     observed.claims = (0..replicas).map(claim).collect();
     reconciled(observed)

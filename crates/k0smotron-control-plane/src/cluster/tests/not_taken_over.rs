@@ -2,7 +2,7 @@
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{effects, serving, with_spec};
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -10,7 +10,7 @@ use crate::cluster::plan::plan;
 use crate::cluster::rules::adoption::root_owner::TAKE_OVER;
 use crate::cluster::rules::from_go::recognition;
 
-fn unmark(set: &mut Object<SetFact>) {
+fn unmark(set: &mut Object<StatefulSetFact>) {
     set.annotations.clear();
     set.labels.remove(CLUSTER_UID);
 }

@@ -2,7 +2,7 @@
 
 use testbed::manual::{ensure_current, file};
 
-use crate::cluster::rules::permits::{BLOCKERS, Disruption, Set, Urgency, blocks};
+use crate::cluster::rules::permits::{BLOCKERS, Disruption, StatefulSetRole, Urgency, blocks};
 
 const PAGE: &str = "docs/architecture.md";
 const HEADER: &str = "| Disruption | Blocked by |\n|---|---|\n";
@@ -10,7 +10,9 @@ const HEADER: &str = "| Disruption | Blocked by |\n|---|---|\n";
 fn disruptions() -> Vec<Disruption> {
     use Urgency::{Repair, Routine, SafeRepair, Urgent};
     let mut all = Vec::new();
-    for (set, urgencies) in [(Set::ControlPlane, &[Routine][..]), (Set::Etcd, &[Routine, Urgent])] {
+    for (set, urgencies) in
+        [(StatefulSetRole::ControlPlane, &[Routine][..]), (StatefulSetRole::Etcd, &[Routine, Urgent])]
+    {
         all.extend(urgencies.iter().map(|urgency| Disruption::NewTemplate(set, *urgency)));
         all.extend([Routine, Urgent, Repair, SafeRepair].map(|urgency| Disruption::Restart(set, urgency)));
         all.extend(urgencies.iter().map(|urgency| Disruption::Recreate(set, *urgency)));

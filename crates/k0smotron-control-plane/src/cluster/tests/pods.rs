@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, settled, store_template};
 use super::world::{applied, changed};
-use crate::cluster::model::facts::{self, PodFact, SetFact};
+use crate::cluster::model::facts::{self, PodFact, StatefulSetFact};
 use crate::cluster::model::observed::MissingPods;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::pods::missing;
@@ -25,7 +25,10 @@ fn fact(pod: Value) -> PodFact {
 fn h_78_an_injected_sidecar_is_not_taken_for_k0s() {
     let pod =
         with_sidecar(&json!([{"name": "mesh", "state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]));
-    assert_eq!(SetFact { template: pod.to_string(), ..SetFact::default() }.image().unwrap(), "k0s:v1.36.3");
+    assert_eq!(
+        StatefulSetFact { template: pod.to_string(), ..StatefulSetFact::default() }.image().unwrap(),
+        "k0s:v1.36.3"
+    );
     let pod = fact(pod);
     assert_eq!((&*pod.image, pod.running_since), ("k0s:v1.36.3", None));
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::settled::{ETCD, KINE, SQLITE, settled};
 use super::world::{changed, effects, exposed, named, reconciled, running, with_keys, with_spec};
-use crate::cluster::model::facts::{ClaimFact, list};
+use crate::cluster::model::facts::{PvcFact, list};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::restricted::{self, POD_USER};
 use crate::cluster::plan::plan;
@@ -229,7 +229,7 @@ fn h134_a_refused_switch_advises_a_snapshot_only_if_the_storage_has_them() {
 /// A cluster with sqlite whose StatefulSet has just got the restricted template.
 fn switching_sqlite() -> Observed {
     let mut observed = settled(&format!("{KINE}\n{ON_A_PVC}\nimage: own/k0s"));
-    let bound = ClaimFact { phase: "Bound".into(), volume: "volume".into(), ..ClaimFact::default() };
+    let bound = PvcFact { phase: "Bound".into(), volume: "volume".into(), ..PvcFact::default() };
     observed.claims.push(named(&observed, "kmc-one-kmc-one-0", bound));
     reconciled(changed(observed, &format!("{KINE}\n{ON_A_PVC}\n{RESTRICTED}")))
 }

@@ -2,7 +2,7 @@
 
 use super::settled::{SQLITE, condition, later, settled};
 use super::world::{changed, effects, named, reconciled, running};
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::pods::rollback;
@@ -14,11 +14,11 @@ const TYPO: &str = "\nk0sConfig: {spec: {api: {extraArgs: {oidc-isuer-url: a}}}}
 const LARGER: &str = "\nresources: {requests: {memory: 9Gi}}";
 const CRASH: &str = "Error (exit code 1): unknown flag: --oidc-isuer-url";
 
-fn set(observed: &Observed) -> &SetFact {
+fn set(observed: &Observed) -> &StatefulSetFact {
     &observed.control_plane.as_ref().unwrap().fact
 }
 
-fn failing(observed: &Observed, set: &SetFact, name: &str, problem: &str) -> Object<PodFact> {
+fn failing(observed: &Observed, set: &StatefulSetFact, name: &str, problem: &str) -> Object<PodFact> {
     let (revision, image) = (set.update_revision.clone(), set.image().unwrap());
     named(
         observed,

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::settled::{ETCD, KINE, condition, settled};
 use super::world::{applied, changed, desired, effects, named, with_spec};
-use crate::cluster::model::facts::ClaimFact;
+use crate::cluster::model::facts::PvcFact;
 use crate::cluster::model::members::Database;
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::space::Usage;
@@ -31,7 +31,7 @@ fn of_sqlite(max: &str) -> String {
 fn with_claims(spec: &str, requested: &str, capacity: &str) -> Observed {
     let mut observed = settled(spec);
     if observed.etcd.is_none() {
-        let fact = ClaimFact { phase: "Bound".into(), ..ClaimFact::default() };
+        let fact = PvcFact { phase: "Bound".into(), ..PvcFact::default() };
         observed.claims.push(named(&observed, "kmc-one-kmc-one-0", fact));
     }
     for claim in &mut observed.claims {

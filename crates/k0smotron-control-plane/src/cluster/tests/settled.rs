@@ -5,7 +5,7 @@ use workload::Reach;
 
 use super::world::{after, serving};
 use crate::cluster::model::desired::{Desired, Running};
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::objects::config::dynamic_part;
@@ -74,7 +74,7 @@ pub fn disposable(spec: &str) -> Observed {
 }
 
 /// Gives a StatefulSet the pod template that another release has built from the same inputs.
-pub(super) fn store_template(set: &mut Object<SetFact>, template: String) {
+pub(super) fn store_template(set: &mut Object<StatefulSetFact>, template: String) {
     set.annotations.insert(RENDERED.into(), k0s::digest(&serde_json::from_str(&template).unwrap()));
     set.fact.template = template;
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::settled::{condition, settled};
 use super::world::{applied, changed, effects, running, with_spec};
 use crate::cluster::decide::{Step, decide};
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, config_secret};
@@ -32,11 +32,11 @@ fn the_service_of_nats_is_not_taken_for_one_of_a_former_type() {
 
 fn with_both_volumes() -> Observed {
     let mut observed = settled(NATS);
-    let fact = ClaimFact {
+    let fact = PvcFact {
         phase: "Bound".into(),
         requested: "1Gi".into(),
         capacity: "1Gi".into(),
-        ..ClaimFact::default()
+        ..PvcFact::default()
     };
     for name in ["nats-data-kmc-one-0", "kmc-one-kmc-one-0"] {
         observed.claims.push(Object { name: name.into(), fact: fact.clone(), ..Object::default() });

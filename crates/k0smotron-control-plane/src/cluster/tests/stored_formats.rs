@@ -8,7 +8,7 @@ use serde_json::{Value, from_str, from_value, json};
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{applied, exposed, with_keys, with_spec};
-use crate::cluster::model::facts::{Object, SecretFact, SetFact, config_secret};
+use crate::cluster::model::facts::{Object, SecretFact, StatefulSetFact, config_secret};
 use crate::cluster::model::quorum::Stage;
 use crate::cluster::model::record::Record;
 use crate::cluster::objects::script::restarts_itself;
@@ -55,7 +55,7 @@ fn pod_templates() {
     {
         let template = format!(r#"{{"spec":{{"containers":[{{"command":{command}}}]}}}}"#);
         assert!(restarts_itself(&Object {
-            fact: SetFact { template, ..SetFact::default() },
+            fact: StatefulSetFact { template, ..StatefulSetFact::default() },
             ..Object::default()
         }));
     }
@@ -94,7 +94,7 @@ fn a_statefulset_that_is_being_replaced() {
         "owners":[{"apiVersion":"k0smotron.io/v1beta2","controller":true,"kind":"Cluster","name":"one","uid":"u"}],
         "controller":"u","controllerName":"Cluster one","cluster":"one","replicas":3,"template":"{\"spec\":{}}",
         "claims":"[]","current":false,"updateRevision":"kmc-one-5d","deletesClaims":true,"recorded":true}"#;
-    assert_loses_nothing(text, &json!(from_str::<Object<SetFact>>(text).unwrap()));
+    assert_loses_nothing(text, &json!(from_str::<Object<StatefulSetFact>>(text).unwrap()));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::settled::condition;
 use super::world::{applied, desired, effects, exposed, named, reconciled, with_keys, with_spec};
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::pods::missing;
@@ -13,8 +13,8 @@ const RIGHT: &str = "storage: {etcd: {persistence: {storageClass: standard}}}";
 const CLAIM: &str = "etcd-data-kmc-one-etcd-0";
 const ON_A_PVC: &str = "storage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}}";
 
-fn pending(observed: &Observed, name: &str) -> Object<ClaimFact> {
-    let mut claim = named(observed, name, ClaimFact { phase: "Pending".into(), ..ClaimFact::default() });
+fn pending(observed: &Observed, name: &str) -> Object<PvcFact> {
+    let mut claim = named(observed, name, PvcFact { phase: "Pending".into(), ..PvcFact::default() });
     claim.labels.clear();
     claim
 }

@@ -16,7 +16,7 @@ use crate::cluster::act::Action;
 use crate::cluster::model::desired::{Desired, Operator, Running};
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::facts::{
-    ClaimFact, ConfigMapFact, Object, PodFact, SecretFact, ServiceFact, SetFact, config_secret,
+    ConfigMapFact, Object, PodFact, PvcFact, SecretFact, ServiceFact, StatefulSetFact, config_secret,
 };
 use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata};
 use crate::cluster::model::names::Names;
@@ -142,7 +142,7 @@ pub fn after(mut observed: Observed, plan: &ClusterPlan) -> Observed {
                 let mut set = named(
                     &observed,
                     &object.name_any(),
-                    SetFact {
+                    StatefulSetFact {
                         replicas: serde_json::from_value(object.data["spec"]["replicas"].clone()).unwrap(),
                         template: object.data["spec"]["template"].to_string(),
                         claims: object.data["spec"]["volumeClaimTemplates"].to_string(),
@@ -236,10 +236,10 @@ pub fn running(mut observed: Observed) -> Observed {
             observed.pods = all;
         } else {
             for pod in &all {
-                let bound = ClaimFact {
+                let bound = PvcFact {
                     phase: "Bound".into(),
                     volume: format!("of-{}", pod.name),
-                    ..ClaimFact::default()
+                    ..PvcFact::default()
                 };
                 let claim = named(&observed, &format!("etcd-data-{}", pod.name), bound);
                 if !observed.claims.iter().any(|known| known.name == claim.name) {

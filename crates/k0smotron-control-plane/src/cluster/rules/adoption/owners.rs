@@ -7,7 +7,7 @@ use reconcile::{Effect, Guard, ObjectId, Tie};
 use serde_json::{Value, json};
 
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::ownership::Ownership;
@@ -34,7 +34,7 @@ pub fn predecessors(observed: &Observed) -> Vec<&str> {
 }
 
 /// Whether a PVC has the label of one of them.
-pub fn is_restored(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+pub fn is_restored(observed: &Observed, claim: &Object<PvcFact>) -> bool {
     !observed.metadata.has_labelled(claim)
         && claim.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors(observed).contains(&&**uid))
 }

@@ -7,7 +7,7 @@ use takeover::hosted::{self, KEPT};
 
 use super::{go_template, recognition};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inputs;
 use crate::cluster::objects::template::{ENDPOINT, INPUTS};
@@ -29,7 +29,7 @@ pub enum Conversion {
 
 /// The digest of what converts a kept StatefulSet when it changes. It has the effective images and no address, so a
 /// manifest without the values that Go has filled in changes nothing.
-pub fn inputs(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> String {
+pub fn inputs(observed: &Observed, desired: &Desired<'_>, set: &Object<StatefulSetFact>) -> String {
     let mut spec = desired.spec.clone();
     (spec.image, spec.version, spec.external_address) = (None, None, None);
     spec.storage.get_or_insert_default().etcd.get_or_insert_default().image = None;
@@ -47,7 +47,7 @@ pub fn inputs(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>)
 fn growing<'a>(
     observed: &'a Observed,
     desired: &Desired<'_>,
-    set: &Object<SetFact>,
+    set: &Object<StatefulSetFact>,
 ) -> Vec<volumes::Size<'a>> {
     volumes::sizes(observed, desired).into_iter().filter(|it| it.set.name == set.name && it.grows()).collect()
 }
@@ -118,7 +118,7 @@ pub fn pending(observed: &Observed, desired: &Desired<'_>, conversion: &Conversi
             remedy("")
         ));
     }
-    let message = |set: &Object<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
+    let message = |set: &Object<StatefulSetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
         fields.extend(growing(observed, desired, set).iter().map(|size| size.field));
         let harm = harm.map_or_default(|harm| format!(", although {harm}"));
         (!fields.is_empty()).then(|| {

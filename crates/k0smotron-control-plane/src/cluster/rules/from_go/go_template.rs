@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 use takeover::hosted::{self, KEPT, TAKEN_OVER};
 
 use super::{keys, recognition};
-use crate::cluster::model::facts::{ConfigMapFact, Object, SetFact};
+use crate::cluster::model::facts::{ConfigMapFact, Object, StatefulSetFact};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::{LAYOUT, Template};
 
 /// Whether a StatefulSet keeps Go's template.
-pub fn is_in(set: &Object<SetFact>) -> bool {
+pub fn is_in(set: &Object<StatefulSetFact>) -> bool {
     set.annotation(LAYOUT) == Some(KEPT)
 }
 
@@ -35,7 +35,8 @@ pub fn is_in_etcd(observed: &Observed) -> bool {
 
 /// Whether a control plane pod has Go's template, or may get it.
 pub fn has_go_pods(observed: &Observed) -> bool {
-    let has_go_template = |set: &Object<SetFact>| set.fact.go.as_ref().is_some_and(|go| go.has_go_template);
+    let has_go_template =
+        |set: &Object<StatefulSetFact>| set.fact.go.as_ref().is_some_and(|go| go.has_go_template);
     observed.metadata.go.is_some()
         && (observed.control_plane.as_ref().is_some_and(|set| is_in(set) || has_go_template(set))
             || observed.pods.iter().any(|pod| pod.fact.config.is_none()))
@@ -65,7 +66,7 @@ fn is_missed(observed: &Observed, map: &str) -> bool {
 
 /// The only changes of a kept StatefulSet, as a merge patch. An apply would replace Go's fields, which have the same
 /// field manager as ours.
-pub fn patch(set: &Object<SetFact>, replicas: i32) -> Option<Value> {
+pub fn patch(set: &Object<StatefulSetFact>, replicas: i32) -> Option<Value> {
     let mut spec = Value::Null;
     if replicas != set.fact.replicas {
         spec["replicas"] = replicas.into();
@@ -79,7 +80,7 @@ pub fn patch(set: &Object<SetFact>, replicas: i32) -> Option<Value> {
 }
 
 /// Gives a generated StatefulSet what stays for ever of the one that was taken over.
-pub fn inherit(live: Option<&Object<SetFact>>, mut set: DynamicObject) -> DynamicObject {
+pub fn inherit(live: Option<&Object<StatefulSetFact>>, mut set: DynamicObject) -> DynamicObject {
     if let Some((go, record)) = live.and_then(|live| live.fact.go.as_ref().zip(live.annotation(TAKEN_OVER))) {
         set.data["spec"]["serviceName"] = json!(go.service_name);
         set.data["spec"]["podManagementPolicy"] = json!(go.pod_management);

@@ -1,21 +1,21 @@
 //! Which clusters are still to be taken over (T-1 to T-4).
 
-use takeover::hosted::{self, Obstacle, Record, Set, TAKEN_OVER};
+use takeover::hosted::{self, Obstacle, Record, StatefulSetShape, TAKEN_OVER};
 
 use super::go_template;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::labels::{CLUSTER_UID, FromGo};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::template::LAYOUT;
 use crate::cluster::rules::adoption::root_owner::root_owner;
 
 /// The StatefulSets of this cluster that Go has managed last, unless the cluster is being deleted.
-pub fn unclaimed(observed: &Observed) -> impl Iterator<Item = &Object<SetFact>> {
-    let belongs = |set: &Object<SetFact>| {
+pub fn unclaimed(observed: &Observed) -> impl Iterator<Item = &Object<StatefulSetFact>> {
+    let belongs = |set: &Object<StatefulSetFact>| {
         observed.metadata.ownership(set).is_writable()
             || root_owner(observed).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
     };
-    let is_unclaimed = |set: &Object<SetFact>| {
+    let is_unclaimed = |set: &Object<StatefulSetFact>| {
         if go_template::is_in(set) {
             // Go leaves our annotations when it comes back, but removes this label.
             let service = observed.service(&observed.names().service(observed.spec.service_type()));
@@ -41,20 +41,26 @@ pub fn is_due(observed: &Observed) -> bool {
 pub fn obstacle(observed: &Observed) -> Option<Obstacle> {
     let [control_plane, etcd] = own_sets(observed).map(|set| {
         let Object { name, fact, .. } = set?;
-        Some(fact.go.as_deref().cloned().unwrap_or_else(|| Set { name: name.clone(), ..Set::default() }))
+        Some(
+            fact.go
+                .as_deref()
+                .cloned()
+                .unwrap_or_else(|| StatefulSetShape { name: name.clone(), ..StatefulSetShape::default() }),
+        )
     });
-    let is_ours = |set: &Set| unclaimed(observed).all(|it| it.name != set.name);
+    let is_ours = |set: &StatefulSetShape| unclaimed(observed).all(|it| it.name != set.name);
     hosted::obstacle(&observed.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
 }
 
 /// The StatefulSets of the control plane and of etcd, unless a cluster of another name controls them.
-fn own_sets(observed: &Observed) -> [Option<&Object<SetFact>>; 2] {
-    let is_own = |set: &&Object<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.metadata.name);
+fn own_sets(observed: &Observed) -> [Option<&Object<StatefulSetFact>>; 2] {
+    let is_own =
+        |set: &&Object<StatefulSetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.metadata.name);
     [&observed.control_plane, &observed.etcd].map(|set| set.as_ref().filter(is_own))
 }
 
 /// The record of the take-over of a StatefulSet.
-pub fn record(set: Option<&Object<SetFact>>) -> Option<Record> {
+pub fn record(set: Option<&Object<StatefulSetFact>>) -> Option<Record> {
     Record::parse(set?.annotation(TAKEN_OVER)?)
 }
 

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{NodeSelectorRequirement, PersistentVolume};
 
-use crate::cluster::model::facts::{ClaimFact, NodeFact, Object, PodFact};
+use crate::cluster::model::facts::{NodeFact, Object, PodFact, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::Tie;
 
@@ -11,7 +11,7 @@ use crate::cluster::model::placement::Tie;
 pub(super) const NODE_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
 
 /// The PVCs whose pods have found no node for a while.
-pub fn suspects(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn suspects(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     let waits = |pod: &&Object<PodFact>| {
         pod.fact.is_unschedulable()
             && pod.created.is_some_and(|at| observed.now.duration_since(at) >= NODE_TIMEOUT)

@@ -4,24 +4,24 @@
 //! On a cordoned node etcd grows to three members, replaces the first one, and shrinks again.
 
 use super::local_volumes;
-use crate::cluster::model::facts::{ClaimFact, NodeFact, Object, PodFact};
+use crate::cluster::model::facts::{NodeFact, Object, PodFact, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::{LocalData, Tie};
 use crate::cluster::model::storage::Location;
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 use crate::cluster::rules::storage::{claims, data_volume};
 
 /// The fewest members among which one can be replaced.
 const MEMBERS_OF_A_MOVE: i32 = 3;
 
-fn set(observed: &Observed) -> Set {
-    if observed.storage().runs_etcd() { Set::Etcd } else { Set::ControlPlane }
+fn set(observed: &Observed) -> StatefulSetRole {
+    if observed.storage().runs_etcd() { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane }
 }
 
 /// Whether the cluster is meant to have one copy of data that matters.
 fn applies(observed: &Observed) -> bool {
-    let copies = if set(observed) == Set::Etcd {
+    let copies = if set(observed) == StatefulSetRole::Etcd {
         observed.spec.etcd_replicas()
     } else {
         observed.spec.effective_replicas()
@@ -33,7 +33,7 @@ fn applies(observed: &Observed) -> bool {
 }
 
 /// The pods of such a cluster that have a volume with its data, and their PVCs.
-pub fn claims(observed: &Observed) -> impl Iterator<Item = (&str, &Object<ClaimFact>)> {
+pub fn claims(observed: &Observed) -> impl Iterator<Item = (&str, &Object<PvcFact>)> {
     let applies = applies(observed) && observed.storage().location() == Location::Claims;
     set(observed).pods(observed).iter().filter(move |_| applies).filter_map(|pod| {
         let claim = claims::with_data(observed).find(|claim| claim.ordinal() == pod.ordinal())?;

@@ -7,11 +7,11 @@ use jiff::SignedDuration;
 
 use super::rollback;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::config::{self, DYNAMIC_PART};
 use crate::cluster::objects::template::{self, Candidate, INPUTS, Template};
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 
 /// Annotation of the StatefulSet: the digest of the dynamic part that last needed one.
 pub const ANNOTATION: &str = "k0smotron.io/config-correction";
@@ -22,7 +22,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     due(observed, desired, set).or_else(|| set.annotation(ANNOTATION).map(str::to_owned))
 }
 
-fn due(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> Option<String> {
+fn due(observed: &Observed, desired: &Desired<'_>, set: &Object<StatefulSetFact>) -> Option<String> {
     let mut current = observed.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision);
     let loses_data = desired.loses_data_with_its_pod()
         && observed.has_served()
@@ -48,13 +48,13 @@ fn due(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> Opt
 pub fn choose(
     observed: &Observed,
     desired: &Desired<'_>,
-    which: Set,
+    which: StatefulSetRole,
     candidate: Candidate,
 ) -> Option<Template> {
     let Some(mut live) = which.of(observed).filter(|_| !candidate.held_back).map(Cow::Borrowed) else {
         return template::choose(which.of(observed), candidate);
     };
-    let digest = if which == Set::ControlPlane { of(observed, desired) } else { None };
+    let digest = if which == StatefulSetRole::ControlPlane { of(observed, desired) } else { None };
     if live.annotation(ANNOTATION) != digest.as_deref()
         || rollback::gives_up_image(observed, &live, &candidate.body)
     {

@@ -9,7 +9,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::is_less;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::{owner_check, script};
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 
 /// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
 pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
@@ -17,7 +17,7 @@ pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
 pub const NO_ROOM: &str = "Insufficient";
 
 /// A pod that fails where one of the `former` template would not, and how.
-pub fn of(observed: &Observed, which: Set, former: &Value) -> Option<String> {
+pub fn of(observed: &Observed, which: StatefulSetRole, former: &Value) -> Option<String> {
     let (set, pods) = (which.of(observed)?, which.pods(observed));
     let (former, present) = (&former["spec"], &set.fact.template()["spec"]);
     let is_placed_alike = placement(former) == placement(present);
@@ -34,8 +34,9 @@ pub fn of(observed: &Observed, which: Set, former: &Value) -> Option<String> {
             || (is_placed_alike && !is_too_large && pod.fact.is_unschedulable())
     };
     let size = usize::try_from(set.fact.replicas).unwrap_or_default();
-    let lacks_peers = which == Set::Etcd && pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(size);
-    let needs_etcd = which == Set::ControlPlane && observed.storage().runs_etcd();
+    let lacks_peers =
+        which == StatefulSetRole::Etcd && pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(size);
+    let needs_etcd = which == StatefulSetRole::ControlPlane && observed.storage().runs_etcd();
     let displaces_etcd = needs_etcd && has_grown && etcd_lacks_room(observed);
     let pod = set.fact.updated(pods).find(|pod| {
         let is_late = deadline(observed, pods, pod).is_some_and(|at| at <= observed.now)

@@ -7,7 +7,7 @@ use kube::api::{DynamicObject, TypeMeta};
 use serde_json::json;
 
 use super::{rollback, switch};
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::labels::ClusterMetadata;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::model::quota::Shortage;
@@ -22,7 +22,7 @@ const RETRY: SignedDuration = SignedDuration::from_mins(1);
 
 /// The next pod of a StatefulSet.
 pub struct Missing<'a> {
-    pub set: &'a Object<SetFact>,
+    pub set: &'a Object<StatefulSetFact>,
     pub name: String,
 }
 

@@ -15,7 +15,7 @@ use super::failure::{self, START_TIMEOUT};
 use super::switch;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, PodFact, SetFact, config_secret};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact, config_secret};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
@@ -25,7 +25,7 @@ use crate::cluster::objects::inputs;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::pods::image_check;
-use crate::cluster::rules::{mode, permits::Set, rotation};
+use crate::cluster::rules::{mode, permits::StatefulSetRole, rotation};
 
 /// Annotation: the template before this one, until a pod of this one has been Ready.
 pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
@@ -54,7 +54,7 @@ struct Failed {
 
 impl Failed {
     /// Any later template may still have the mistake, so one without a way back is tried only on request.
-    fn bars(&self, next: &Template, set: &Object<SetFact>) -> bool {
+    fn bars(&self, next: &Template, set: &Object<StatefulSetFact>) -> bool {
         let is_final =
             FINAL.iter().any(|key| next.annotations.get(*key).map(String::as_str) != set.annotation(key));
         self.digest == digest(next) || (is_final && set.fact.replicas > 0 && self.restart == *restart(next))
@@ -65,12 +65,12 @@ impl Failed {
 #[derive(Clone, Copy)]
 struct Change<'a> {
     observed: &'a Observed,
-    set: &'a Object<SetFact>,
+    set: &'a Object<StatefulSetFact>,
     pods: &'a [Object<PodFact>],
 }
 
 /// The template to use in place of the chosen one, with its records. `held_back`: the spec had no say in that choice.
-pub fn guard(observed: &Observed, which: Set, mut chosen: Template, held_back: bool) -> Template {
+pub fn guard(observed: &Observed, which: StatefulSetRole, mut chosen: Template, held_back: bool) -> Template {
     if go_template::stays(&chosen) {
         return chosen;
     }
@@ -119,7 +119,7 @@ pub fn is_rolled_back(template: &Template) -> bool {
 }
 
 /// The image that stays if the spec names none. One that has never run does not count, so that removing it heals.
-pub fn proven_image(observed: &Observed, set: &Object<SetFact>) -> Option<String> {
+pub fn proven_image(observed: &Observed, set: &Object<StatefulSetFact>) -> Option<String> {
     let good = read::<LastGood>(set, LAST_GOOD);
     let former = good.as_ref().and_then(|good| image_of(&good.body)).or(set.annotation(LAST_GOOD_IMAGE));
     let image = former.map(str::to_owned).or_else(|| set.fact.image())?;
@@ -132,7 +132,7 @@ pub fn proven_image(observed: &Observed, set: &Object<SetFact>) -> Option<String
 }
 
 /// Whether the next template replaces an image that has never run and cannot be pulled.
-pub fn gives_up_image(observed: &Observed, set: &Object<SetFact>, next: &Value) -> bool {
+pub fn gives_up_image(observed: &Observed, set: &Object<StatefulSetFact>, next: &Value) -> bool {
     let (live, proven) = (set.fact.image(), proven_image(observed, set));
     let is_missing = live.as_ref() == observed.metadata.annotations.get(MISSING_IMAGE)
         && proven != live
@@ -144,7 +144,7 @@ pub fn gives_up_image(observed: &Observed, set: &Object<SetFact>, next: &Value) 
 /// Whether the spec still asks for a template that was rolled back.
 pub fn hides_a_mistake(observed: &Observed, desired: &Desired<'_>) -> bool {
     let inputs = [inputs::etcd(desired), inputs::control_plane(desired, observed.source.digest())];
-    Set::BOTH.into_iter().zip(inputs).any(|(which, inputs)| {
+    StatefulSetRole::BOTH.into_iter().zip(inputs).any(|(which, inputs)| {
         let Some(set) = which.of(observed) else { return false };
         let mut asked = Template::of(set);
         asked.annotations.insert(INPUTS.to_owned(), inputs);
@@ -153,7 +153,7 @@ pub fn hides_a_mistake(observed: &Observed, desired: &Desired<'_>) -> bool {
 }
 
 /// Whether a quota admits the present pods once one of them has the template of this StatefulSet.
-pub fn frees_enough(set: &Object<SetFact>, shortage: Shortage<'_>) -> bool {
+pub fn frees_enough(set: &Object<StatefulSetFact>, shortage: Shortage<'_>) -> bool {
     let next = set.fact.template();
     shortage.admits_change(read::<LastGood>(set, LAST_GOOD).as_ref().map_or(&next, |good| &good.body), &next)
 }
@@ -162,7 +162,7 @@ pub fn frees_enough(set: &Object<SetFact>, shortage: Shortage<'_>) -> bool {
 pub fn remedy(observed: &Observed) -> &'static str {
     let has_way_back =
         observed.sets().any(|set| set.annotation(LAST_GOOD).or(set.annotation(FAILED)).is_some());
-    let is_barred = |set: &Object<SetFact>| {
+    let is_barred = |set: &Object<StatefulSetFact>| {
         read::<LastGood>(set, LAST_GOOD)
             .is_some_and(|good| switch::bars_return(observed, &set.fact.template(), &good.body))
     };
@@ -178,14 +178,14 @@ pub fn remedy(observed: &Observed) -> &'static str {
 
 /// Why a new template does not start, or did not.
 pub fn problem(observed: &Observed) -> Option<String> {
-    Set::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(observed)?, FAILED) {
+    StatefulSetRole::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(observed)?, FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
             "{cause}; rolled back to the last working pod template, so correct the spec. To retry it \
              unchanged, or if your correction changes the address, the CAs or the data source, run: kubectl \
              annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={}$(date +%s)",
             observed.metadata.namespace,
             observed.metadata.name,
-            if which == Set::Etcd { "etcd/" } else { "" }
+            if which == StatefulSetRole::Etcd { "etcd/" } else { "" }
         )),
         None => failure::of(observed, which, &read::<LastGood>(which.of(observed)?, LAST_GOOD)?.body),
     })
@@ -193,7 +193,7 @@ pub fn problem(observed: &Observed) -> Option<String> {
 
 /// When the next pod of a new template has had its time to find a node, or to start.
 pub fn timer(observed: &Observed) -> Option<Timestamp> {
-    let changes = Set::BOTH.into_iter().filter_map(|which| Change::of(observed, which));
+    let changes = StatefulSetRole::BOTH.into_iter().filter_map(|which| Change::of(observed, which));
     let timers = changes.flat_map(|change @ Change { set, pods, .. }| {
         let waiting = set.fact.updated(pods).filter(|pod| pod.fact.ready_since.is_none());
         waiting.flat_map(move |pod| {
@@ -204,7 +204,7 @@ pub fn timer(observed: &Observed) -> Option<Timestamp> {
     timers.flatten().filter(|at| *at > observed.now).min()
 }
 
-fn read<T: DeserializeOwned>(set: &Object<SetFact>, key: &str) -> Option<T> {
+fn read<T: DeserializeOwned>(set: &Object<StatefulSetFact>, key: &str) -> Option<T> {
     serde_json::from_str(set.annotation(key)?).ok()
 }
 
@@ -222,7 +222,7 @@ fn without_records(mut template: Template) -> Template {
 }
 
 impl<'a> Change<'a> {
-    fn of(observed: &'a Observed, which: Set) -> Option<Self> {
+    fn of(observed: &'a Observed, which: StatefulSetRole) -> Option<Self> {
         Some(Self { observed, set: which.of(observed)?, pods: which.pods(observed) })
     }
 

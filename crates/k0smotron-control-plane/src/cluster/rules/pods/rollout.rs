@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::objects::template::MOVED;
 use crate::cluster::rules::from_go::go_template;
 
@@ -39,7 +39,7 @@ pub struct Expiry {
 /// What decides about restarts of the pods of one StatefulSet.
 pub struct Rollout<'a> {
     /// The StatefulSet.
-    pub set: &'a Object<SetFact>,
+    pub set: &'a Object<StatefulSetFact>,
     /// Its pods.
     pub pods: &'a [&'a Object<PodFact>],
     /// The desired number of pods.

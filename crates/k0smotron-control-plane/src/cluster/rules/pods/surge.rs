@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::failure::{NO_ROOM, START_TIMEOUT};
 use super::rollback::{self, LAST_GOOD};
 use super::rollout::RESTART_AT_LATEST;
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, Template};
@@ -93,6 +93,6 @@ pub fn has_begun(observed: &Observed) -> bool {
 }
 
 /// The StatefulSet, while it has the second replica.
-pub fn grown(observed: &Observed) -> Option<&Object<SetFact>> {
+pub fn grown(observed: &Observed) -> Option<&Object<StatefulSetFact>> {
     observed.control_plane.as_ref().filter(|set| is_possible(observed) && set.fact.replicas == 2)
 }

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec
 use serde_json::Value;
 
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
+use crate::cluster::model::facts::{Object, PvcFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::restricted::{self, POD_USER};
@@ -77,17 +77,17 @@ pub fn bars_return(observed: &Observed, present: &Value, former: &Value) -> bool
         && restricted::user_in(former).is_none()
 }
 
-fn switches(observed: &Observed, set: &Object<SetFact>) -> bool {
+fn switches(observed: &Observed, set: &Object<StatefulSetFact>) -> bool {
     restricted::is_in(set) != observed.spec.is_restricted()
 }
 
 /// The PVCs with files of one user that another one is about to need. Only k0s as root can open any file.
-pub fn claims_to_hand_over(observed: &Observed) -> Vec<&Object<ClaimFact>> {
+pub fn claims_to_hand_over(observed: &Observed) -> Vec<&Object<PvcFact>> {
     let has_files = observed.has_served() || !observed.pods.is_empty() || !observed.etcd_pods.is_empty();
     let sets =
         observed.etcd.iter().chain(observed.control_plane.iter().filter(|_| observed.spec.is_restricted()));
     let sets: Vec<_> = sets.filter(|set| has_files && switches(observed, set)).collect();
-    let is_needed = |claim: &&Object<ClaimFact>| sets.iter().any(|set| claim.stem().ends_with(&set.name));
+    let is_needed = |claim: &&Object<PvcFact>| sets.iter().any(|set| claim.stem().ends_with(&set.name));
     observed.claims.iter().filter(is_needed).filter(|claim| !claim.fact.volume.is_empty()).collect()
 }
 

@@ -11,7 +11,7 @@ use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::template::{ENDPOINT, Template};
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 use crate::cluster::rules::pods::window;
 use crate::cluster::rules::storage::claims;
 
@@ -21,7 +21,7 @@ const AHEAD_OF_WINDOW: SignedDuration = SignedDuration::from_mins(5);
 /// An upgrade that does not begin yet.
 pub struct HeldUpgrade {
     /// The StatefulSets that keep their pod templates.
-    pub sets: Vec<Set>,
+    pub sets: Vec<StatefulSetRole>,
     /// The reason of the condition `ControlPlaneUpToDate`.
     pub reason: Reason,
     pub wait: Wait,
@@ -43,7 +43,10 @@ pub fn gate(observed: &Observed) -> Gate<'_> {
 
 /// Judges the templates that the StatefulSets would get now, so that no Snapshot is taken for an upgrade that something
 /// else holds back. That of the control plane comes first. A restore starts from a Snapshot anyway.
-pub fn upgrade(observed: &Observed, templates: [(Set, Option<&Template>); 2]) -> Option<HeldUpgrade> {
+pub fn upgrade(
+    observed: &Observed,
+    templates: [(StatefulSetRole, Option<&Template>); 2],
+) -> Option<HeldUpgrade> {
     let gate = gate(observed);
     let raised =
         templates.into_iter().filter_map(|(set, template)| Some((set, raises(observed, set, template?)?)));
@@ -111,15 +114,15 @@ fn etcd_lacks_a_member(observed: &Observed) -> bool {
 }
 
 /// The upgrade that begins with this template.
-fn raises(observed: &Observed, set: Set, template: &Template) -> Option<Occasion> {
+fn raises(observed: &Observed, set: StatefulSetRole, template: &Template) -> Option<Occasion> {
     let to = minor(api::records::image_of(&template.body)?)?;
     let from = if let Some(live) = set.of(observed) {
         minor(&live.fact.image()?)?
     } else {
-        let served = observed.status.version.as_ref().filter(|_| set == Set::ControlPlane)?;
+        let served = observed.status.version.as_ref().filter(|_| set == StatefulSetRole::ControlPlane)?;
         served.parse::<k0s::Version>().ok().map(|version| (version.major(), version.minor()))?
     };
-    (from < to).then_some(if set == Set::Etcd {
+    (from < to).then_some(if set == StatefulSetRole::Etcd {
         Occasion::Etcd(to.0, to.1)
     } else {
         Occasion::K0s(to.0, to.1)
@@ -130,8 +133,10 @@ fn raises(observed: &Observed, set: Set, template: &Template) -> Option<Occasion
 pub fn used_skip(observed: &Observed) -> Option<String> {
     // Each reconcile asks, and the images are in JSON text.
     observed.metadata.annotations.get(SKIP_SNAPSHOT)?;
-    let version = |set: Set| minor(&set.of(observed)?.fact.image()?);
-    gate(observed).used_skip(version(Set::ControlPlane), version(Set::Etcd)).map(str::to_owned)
+    let version = |set: StatefulSetRole| minor(&set.of(observed)?.fact.image()?);
+    gate(observed)
+        .used_skip(version(StatefulSetRole::ControlPlane), version(StatefulSetRole::Etcd))
+        .map(str::to_owned)
 }
 
 /// After a hibernation and during a restore, a Snapshot has every write already.
@@ -153,7 +158,9 @@ pub fn lacking_at_deletion(observed: &Observed) -> Option<Wait> {
 /// garbage collection (H-161).
 pub fn deletion(observed: &Observed) -> Option<Wait> {
     let (gate, is_etcd) = (gate(observed), observed.spec.backup_source() == Ok(Database::Etcd));
-    let set = if is_etcd { Set::Etcd } else { Set::ControlPlane }.of(observed).filter(|set| !set.deleting)?;
+    let set = if is_etcd { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane }
+        .of(observed)
+        .filter(|set| !set.deleting)?;
     // No pod starts again, and without one a Job can only read the sqlite of a hibernation.
     let is_served = set.fact.replicas > 0 || (!is_etcd && observed.data_phase() != DataPhase::Serving);
     // The Job for sqlite mounts the PVC, which Kubernetes refuses once that is deleted.

@@ -1,13 +1,13 @@
 //! Which PVCs have the newest data, and which may be deleted (H-91).
 
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::storage::claims;
 
 /// Whether a PVC has the data with which the cluster runs, or has stopped.
-fn is_current(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+fn is_current(observed: &Observed, claim: &Object<PvcFact>) -> bool {
     let stopped_by = observed.data_record().and_then(|record| record.stopped_by.as_ref());
     let is_ours = |uid: &String| *uid == observed.metadata.uid || Some(uid) == stopped_by;
     claim.fact.phase != "Lost" && !claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(is_ours)
@@ -28,7 +28,7 @@ pub fn are_in_bucket(observed: &Observed) -> bool {
 }
 
 /// Whether nothing is lost with this PVC.
-pub fn is_expendable(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+pub fn is_expendable(observed: &Observed, claim: &Object<PvcFact>) -> bool {
     if claim.deleting || claim.fact.phase == "Lost" {
         return true;
     }

@@ -19,7 +19,7 @@ use serde_json::json;
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, StatefulSetFact};
 use crate::cluster::model::names::short;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::QuorumStep;
@@ -311,7 +311,7 @@ impl Rules<'_> {
 /// No pod is deleted by force, because it may still run on a node that does not answer.
 pub fn unless_gone(
     now: Timestamp,
-    set: Option<&Object<SetFact>>,
+    set: Option<&Object<StatefulSetFact>>,
     pods: &[Object<PodFact>],
 ) -> Option<Recovery> {
     let message = if let Some(pod) = pods.first() {

@@ -8,7 +8,7 @@ use api::snapshot::{Database, Stored};
 use super::copies;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::etcd::minor;
@@ -99,7 +99,7 @@ pub fn database(observed: &Observed) -> Result<Database, &'static str> {
 
 /// The version of k0s and the image of etcd with which the pods would start.
 pub fn versions(observed: &Observed, desired: &Desired<'_>) -> (k0s::Version, String) {
-    let image = |set: &Option<Object<SetFact>>| set.as_ref().and_then(|set| set.fact.image());
+    let image = |set: &Option<Object<StatefulSetFact>>| set.as_ref().and_then(|set| set.fact.image());
     let (k0s, etcd) = (image(&observed.control_plane), image(&observed.etcd));
     let goes_back = target(observed).is_some_and(|name| upgrade::is_way_back(observed, desired, name));
     let stay = !goes_back && upgrade::blocked(observed, desired).is_some();

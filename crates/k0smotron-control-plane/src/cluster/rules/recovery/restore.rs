@@ -12,7 +12,7 @@ use super::new_volume::{self, CREATED_FOR};
 use super::phases::{DataStep, DesiredJob, RETRY, Recovery, Rules};
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::claims;
 
@@ -64,7 +64,7 @@ impl Rules<'_> {
         waiting.unwrap_or_else(|| self.commit(snapshot, &expendable))
     }
 
-    fn commit(self, snapshot: &str, released: &[&Object<ClaimFact>]) -> Recovery {
+    fn commit(self, snapshot: &str, released: &[&Object<PvcFact>]) -> Recovery {
         let mut record = self.record.clone();
         (record.phase, record.snapshot) = (DataPhase::Replacing, Some(snapshot.to_owned()));
         record.released.extend(released.iter().map(|claim| claim.uid.clone()));
@@ -91,7 +91,7 @@ impl Rules<'_> {
             return waiting;
         }
         let restore = request::confirmation(observed, record.snapshot.as_deref().unwrap_or_default());
-        let is_released = |claim: &Object<ClaimFact>| claim.deleting || record.released.contains(&claim.uid);
+        let is_released = |claim: &Object<PvcFact>| claim.deleting || record.released.contains(&claim.uid);
         let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| claim.annotation(CREATED_FOR) == Some(&restore) && !is_released(claim));
         if record.snapshot.as_deref() != Some(snapshot) {
@@ -133,7 +133,7 @@ impl Rules<'_> {
         })
     }
 
-    fn unless_deleted_by_user(self, claims: &[&Object<ClaimFact>]) -> Option<Recovery> {
+    fn unless_deleted_by_user(self, claims: &[&Object<PvcFact>]) -> Option<Recovery> {
         claims.first()?;
         let why = if copies::are_in_bucket(self.observed) {
             "PVCs from before this restore still exist, and cannot be reused; to continue,".to_owned()

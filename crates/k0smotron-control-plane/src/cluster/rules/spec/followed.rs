@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use takeover::hosted;
 
 use super::validation;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::rules::from_go::recognition;
 use crate::cluster::rules::pods::surge;
@@ -42,7 +42,7 @@ pub fn last_valid(
     errors: Vec<ValidationError>,
     retry: Option<Timestamp>,
 ) -> (HostedControlPlaneSpec, FollowedSpec) {
-    let live = |set: &Option<Object<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
+    let live = |set: &Option<Object<StatefulSetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
     let (replicas, members) = (live(&observed.control_plane), live(&observed.etcd));
     let has_other_source = observed.spec.kine_source() != recorded.kine_source();
     let followed = FollowedSpec::LastValid { errors, retry, has_other_source };

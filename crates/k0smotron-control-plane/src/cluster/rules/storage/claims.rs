@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::model::desired::{Desired, data_name};
-use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
+use crate::cluster::model::facts::{Object, PvcFact, StatefulSetFact};
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
@@ -17,7 +17,7 @@ pub fn claims_of<'a>(
     observed: &'a Observed,
     template: &str,
     set: &str,
-) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<PvcFact>> + use<'a> {
     let prefix = format!("{template}-{set}-");
     observed.claims.iter().filter(move |claim| {
         claim
@@ -30,7 +30,7 @@ pub fn claims_of<'a>(
 fn of_control_plane<'a>(
     observed: &'a Observed,
     desired: &Desired<'_>,
-) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<PvcFact>> + use<'a> {
     let set = desired.names.control_plane();
     let of_nats = desired.runs_nats().then(|| claims_of(observed, nats::CLAIM, &set));
     claims_of(observed, &desired.data_name, &set).chain(of_nats.into_iter().flatten())
@@ -39,7 +39,7 @@ fn of_control_plane<'a>(
 /// Whether pods of this cluster have used any PVC, so that it must have had its CAs. PVCs of a former cluster that the
 /// user wants to use again come without those. A PVC without the label was created a moment ago.
 pub fn any_used(observed: &Observed) -> bool {
-    let used = |claim: &Object<ClaimFact>| {
+    let used = |claim: &Object<PvcFact>| {
         claim
             .labels
             .get(CLUSTER_UID)
@@ -66,7 +66,7 @@ pub fn bring_a_database(observed: &Observed) -> bool {
 
 /// Whether the StatefulSet of etcd has created this PVC for a cluster that is to start on kept ones, and has no mark of having
 /// served. A pod may be Ready before the members are first recorded, but the mark comes with that record.
-pub fn is_blank(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+pub fn is_blank(observed: &Observed, claim: &Object<PvcFact>) -> bool {
     let since = observed.etcd.as_ref().and_then(|set| set.created);
     are_reused(observed)
         && observed.metadata.served().is_none()
@@ -79,7 +79,7 @@ pub fn is_blank(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
 pub fn replaced_by_restore<'a>(
     observed: &'a Observed,
     desired: &Desired<'_>,
-) -> impl Iterator<Item = &'a Object<ClaimFact>> + use<'a> {
+) -> impl Iterator<Item = &'a Object<PvcFact>> + use<'a> {
     let replicas = if desired.runs_etcd() { desired.spec.etcd_replicas() } else { 1 };
     with_data(observed).filter(move |it| {
         ordinal(&it.name) < Some(replicas)
@@ -90,7 +90,7 @@ pub fn replaced_by_restore<'a>(
 
 /// Whether only its name ties a PVC to this StatefulSet: no replica mounts it, and neither a uid nor the user says that its
 /// data is this cluster's (H-36).
-pub fn is_stranger(observed: &Observed, set: &Object<SetFact>, claim: &Object<ClaimFact>) -> bool {
+pub fn is_stranger(observed: &Observed, set: &Object<StatefulSetFact>, claim: &Object<PvcFact>) -> bool {
     let is_known = if claim.labels.contains_key(CLUSTER_UID) {
         observed.metadata.has_labelled(claim) || owners::is_restored(observed, claim)
     } else {
@@ -117,7 +117,7 @@ pub fn former_claims<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&
     if are_reused(observed) || copies::are_in_bucket(observed) {
         return Vec::new();
     }
-    let former = |claim: &&Object<ClaimFact>| {
+    let former = |claim: &&Object<PvcFact>| {
         !observed.metadata.has_labelled(claim) && !is_unused(claim) && !owners::is_restored(observed, claim)
     };
     let of_etcd = claims_of(observed, "etcd-data", &desired.names.etcd()).filter(|_| observed.etcd.is_none());
@@ -138,8 +138,8 @@ pub fn other_size_of_nats(observed: &Observed, desired: &Desired<'_>) -> Option<
 /// PVCs that must get the label by which a later cluster of this name knows that they are not its own. They get it when
 /// they have a volume: until then the scheduler writes to them, and another write in between would delay their pod by
 /// seconds.
-pub fn unlabelled<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a Object<ClaimFact>> {
-    let mut claims: Vec<&Object<ClaimFact>> = Vec::new();
+pub fn unlabelled<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a Object<PvcFact>> {
+    let mut claims: Vec<&Object<PvcFact>> = Vec::new();
     if copies::are_in_bucket(observed) {
         return claims;
     }
@@ -150,7 +150,7 @@ pub fn unlabelled<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<&'a 
         claims
             .extend(claims_of(observed, "etcd-data", &set.name).filter(|it| !is_stranger(observed, set, it)));
     }
-    let has_volume = |claim: &Object<ClaimFact>| {
+    let has_volume = |claim: &Object<PvcFact>| {
         let mut pods = observed.pods.iter().chain(&observed.etcd_pods);
         claim.fact.phase != "Pending"
             || pods
@@ -170,7 +170,7 @@ pub fn labels(observed: &Observed) -> BTreeMap<String, String> {
 }
 
 /// The cluster's PVCs that lack one of those labels, or have another value.
-pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     let desired = labels(observed);
     let own =
         observed.claims.iter().filter(|claim| !claim.deleting && observed.metadata.has_labelled(*claim));
@@ -178,7 +178,7 @@ pub fn with_outdated_labels(observed: &Observed) -> impl Iterator<Item = &Object
 }
 
 /// The PVCs that would look like strangers once etcd has only so many pods, such as the empty substitute of a lost one.
-pub fn left_behind(observed: &Observed, replicas: i32) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn left_behind(observed: &Observed, replicas: i32) -> impl Iterator<Item = &Object<PvcFact>> {
     let leaving = Some(replicas)..observed.etcd.as_ref().map(|set| set.fact.replicas);
     with_data(observed).filter(move |it| {
         leaving.contains(&it.ordinal()) && !it.deleting && !observed.metadata.has_labelled(it)
@@ -186,7 +186,7 @@ pub fn left_behind(observed: &Observed, replicas: i32) -> impl Iterator<Item = &
 }
 
 /// Whether a PVC has never had a volume.
-pub fn is_unused(claim: &Object<ClaimFact>) -> bool {
+pub fn is_unused(claim: &Object<PvcFact>) -> bool {
     claim.fact.phase == "Pending" && claim.fact.volume.is_empty()
 }
 
@@ -200,7 +200,7 @@ fn of_database(storage: Storage<'_>, names: &Names, data_name: &str) -> (String,
 }
 
 /// Those PVCs.
-pub fn with_data(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn with_data(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     let names = observed.names();
     let (template, set) = of_database(observed.storage(), &names, &data_name(&observed.spec, &names));
     claims_of(observed, &template, &set)

@@ -4,7 +4,7 @@ use api::defaults::{Backend, PersistenceType};
 use api::records::{DATA_VOLUME, KEEPS_POD};
 
 use super::{claims, database_in_pod, loss};
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::{ChosenClaim, Location};
@@ -51,7 +51,7 @@ fn has_claim(observed: &Observed) -> Option<bool> {
     }
     let is_recorded = observed.metadata.annotations.get(DATA_VOLUME).is_some_and(|it| it == PVC);
     // A manifest may still say `emptyDir` when a cluster is created again on the PVC to which its database was moved.
-    let is_reused = |claim: &Object<ClaimFact>| {
+    let is_reused = |claim: &Object<PvcFact>| {
         observed.metadata.reuses_volumes() && claim.labels.contains_key(CLUSTER_UID)
     };
     (is_recorded

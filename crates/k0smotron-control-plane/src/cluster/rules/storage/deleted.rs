@@ -4,14 +4,14 @@ use k0s::quorum;
 
 use super::claims;
 use crate::cluster::model::data_record::DataPhase;
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::script;
 
 pub struct Deleted<'a> {
     observed: &'a Observed,
-    pub in_use: Vec<(&'a Object<ClaimFact>, &'a Object<PodFact>)>,
+    pub in_use: Vec<(&'a Object<PvcFact>, &'a Object<PodFact>)>,
     /// The other PVCs are too few for a quorum.
     pub are_needed: bool,
 }

@@ -16,7 +16,7 @@ use super::claims::claims_of;
 use super::self_growth;
 use super::volumes::{Size, sizes};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
+use crate::cluster::model::facts::{Object, PvcFact, StatefulSetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{differ, is_less};
 use crate::cluster::rules::from_go::go_template;
@@ -30,7 +30,7 @@ pub struct Growth<'a> {
     /// The size.
     pub size: Size<'a>,
     /// The PVCs whose volumes are smaller.
-    small: Vec<&'a Object<ClaimFact>>,
+    small: Vec<&'a Object<PvcFact>>,
     /// How long the kubelet gets before a pod restarts; `None` while no pod restarts for this growth.
     patience: Option<SignedDuration>,
 }
@@ -52,7 +52,7 @@ pub enum Stage {
 pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Growth<'a>> {
     let growth = |size: Size<'a>| {
         // The size of a PVC cannot change before it is bound. If its volume is too small then, it grows too.
-        let too_small = |claim: &&Object<ClaimFact>| {
+        let too_small = |claim: &&Object<PvcFact>| {
             // The file system of a former replica grows when a pod mounts it again.
             let unused = claim.ordinal().is_some_and(|ordinal| ordinal >= size.set.fact.replicas);
             let has = if unused && claim.fact.file_system_pending.is_some() {
@@ -90,16 +90,16 @@ pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Growth<'a>> 
 
 impl<'a> Growth<'a> {
     /// The StatefulSet.
-    pub fn set(&self) -> &'a Object<SetFact> {
+    pub fn set(&self) -> &'a Object<StatefulSetFact> {
         self.size.set
     }
 
     /// The PVCs that must ask for the size. One may ask for more, which the provider could not give.
-    pub fn to_request(&self) -> Vec<&'a Object<ClaimFact>> {
+    pub fn to_request(&self) -> Vec<&'a Object<PvcFact>> {
         self.small.iter().copied().filter(|claim| !self.is_requested(claim)).collect()
     }
 
-    fn is_requested(&self, claim: &Object<ClaimFact>) -> bool {
+    fn is_requested(&self, claim: &Object<PvcFact>) -> bool {
         !differ(&claim.fact.requested, &self.size.desired)
     }
 
@@ -119,11 +119,11 @@ impl<'a> Growth<'a> {
             || (refused.set == self.set().name && self.stage() == Stage::ReplacingStatefulSet)
     }
 
-    fn slowest(&self) -> Option<&'a Object<ClaimFact>> {
+    fn slowest(&self) -> Option<&'a Object<PvcFact>> {
         self.small.iter().copied().min_by_key(|claim| self.stage_of(claim))
     }
 
-    fn stage_of(&self, claim: &Object<ClaimFact>) -> Stage {
+    fn stage_of(&self, claim: &Object<PvcFact>) -> Stage {
         if !self.is_requested(claim) {
             Stage::Requesting
         } else if claim.fact.file_system_pending.is_none() {
@@ -135,7 +135,7 @@ impl<'a> Growth<'a> {
 
     /// By the name of a pod: the time at which it restarts, if it is older, so that its file system grows.
     pub fn restarts(&self) -> BTreeMap<String, Timestamp> {
-        let restart = |claim: &&Object<ClaimFact>| {
+        let restart = |claim: &&Object<PvcFact>| {
             let pod = format!("{}-{}", self.set().name, claim.ordinal()?);
             Some((pod, claim.fact.file_system_pending?.checked_add(self.patience?).ok()?))
         };

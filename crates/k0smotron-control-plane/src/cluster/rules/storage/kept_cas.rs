@@ -10,7 +10,7 @@ use cluster_api::conditions;
 use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
 
 use super::{claims, retention};
-use crate::cluster::model::facts::{ClaimFact, Object, SecretFact};
+use crate::cluster::model::facts::{Object, PvcFact, SecretFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Location;
@@ -32,14 +32,14 @@ pub fn copy(observed: &Observed) -> Option<&Object<SecretFact>> {
     claims::with_data(observed).any(|claim| fits(claim, copy)).then_some(copy)
 }
 
-fn fits(claim: &Object<ClaimFact>, copy: &Object<SecretFact>) -> bool {
+fn fits(claim: &Object<PvcFact>, copy: &Object<SecretFact>) -> bool {
     let Some(made_by) = copy.labels.get(CLUSTER_UID) else { return false };
     // A restore from a backup keeps only the labels.
     let belongs = owns(claim, copy) || claim.labels.get(CLUSTER_UID) == Some(made_by);
     belongs && !claim.deleting && claim.fact.phase != "Lost"
 }
 
-fn owns(claim: &Object<ClaimFact>, copy: &Object<SecretFact>) -> bool {
+fn owns(claim: &Object<PvcFact>, copy: &Object<SecretFact>) -> bool {
     copy.owners.iter().any(|owner| owner.uid == claim.uid)
 }
 
@@ -48,7 +48,7 @@ fn has(copy: &Object<SecretFact>, ca: CertificateType) -> bool {
 }
 
 /// The PVCs that must own the copy.
-pub fn owners(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn owners(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     claims::with_data(observed).filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
 }
 

@@ -6,7 +6,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{claims, data_volume};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact};
 use crate::cluster::model::labels::{CLUSTER_UID, ClusterMetadata};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::served::SERVED_AS;
@@ -53,7 +53,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
     let were_labelled = metadata.served().is_some()
         || go_template::is_in_control_plane(observed)
         || observed.witnesses().any(|it| !metadata.has_labelled(it));
-    let has_data = |claim: &Object<ClaimFact>| {
+    let has_data = |claim: &Object<PvcFact>| {
         claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
     };
     // A pod keeps its PVC, so then that only lacks labels.

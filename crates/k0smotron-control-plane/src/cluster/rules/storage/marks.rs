@@ -9,7 +9,7 @@ use serde_json::json;
 use super::claims;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::{etcd, owner_check};
 use crate::cluster::rules::pods::upgrade;
@@ -24,7 +24,7 @@ pub fn id(observed: &Observed) -> String {
 }
 
 /// The PVC whose data the latest versions have served. One that no replica has mounted since may have an older mark.
-fn newest(observed: &Observed) -> Option<(&Object<ClaimFact>, DataMark)> {
+fn newest(observed: &Observed) -> Option<(&Object<PvcFact>, DataMark)> {
     let marked =
         claims::with_data(observed).filter_map(|claim| Some((claim, DataMark::of(&claim.annotations)?)));
     marked.max_by_key(|(_, mark)| (version(mark), mark.etcd))
@@ -48,7 +48,7 @@ pub fn updates<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect
     let own =
         claims::with_data(observed).filter(|claim| !claim.deleting && observed.metadata.has_labelled(claim));
     let outdated = own.filter(|claim| DataMark::of(&claim.annotations).as_ref() != Some(&mark));
-    let patch = |claim: &Object<ClaimFact>| Effect::Patch {
+    let patch = |claim: &Object<PvcFact>| Effect::Patch {
         what: ObjectId::of::<PersistentVolumeClaim>(&observed.metadata.namespace, &claim.name),
         guard: Guard::Uid(claim.uid.clone()),
         patch: json!({"metadata": {"annotations": {DATA_MARK: json!(mark).to_string()}}}),

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::retention::{self, KEPT_SINCE, Keep};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{Object, PodFact, SecretFact, SetFact, data_digest};
+use crate::cluster::model::facts::{Object, PodFact, SecretFact, StatefulSetFact, data_digest};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::secrets;
@@ -35,7 +35,7 @@ pub enum Replace {
 }
 
 /// The next step for this StatefulSet.
-pub fn next(observed: &Observed, set: &Object<SetFact>) -> Replace {
+pub fn next(observed: &Observed, set: &Object<StatefulSetFact>) -> Replace {
     if let Some(keep) = retention::keep(observed, set, false) {
         return Replace::Keep(keep);
     }
@@ -50,7 +50,7 @@ pub fn next(observed: &Observed, set: &Object<SetFact>) -> Replace {
 }
 
 /// Digest of the data of a record of this StatefulSet.
-pub fn digest(set: &Object<SetFact>) -> String {
+pub fn digest(set: &Object<StatefulSetFact>) -> String {
     data_digest([(KEY, text(set).as_bytes())].into_iter())
 }
 
@@ -59,7 +59,7 @@ fn confirmed(observed: &Observed) -> Option<&String> {
 }
 
 /// The StatefulSet that is being deleted, or has been and is about to be created again.
-pub fn in_progress(observed: &Observed) -> Option<&Object<SetFact>> {
+pub fn in_progress(observed: &Observed) -> Option<&Object<StatefulSetFact>> {
     observed.sets().find(|set| set.deleting || set.fact.recorded)
 }
 
@@ -77,7 +77,7 @@ pub fn records(observed: &Observed) -> impl Iterator<Item = &Object<SecretFact>>
 pub fn effects<Action>(
     observed: &Observed,
     desired: &Desired<'_>,
-    set: &Object<SetFact>,
+    set: &Object<StatefulSetFact>,
     step: &Replace,
 ) -> Vec<Effect<Action>> {
     match step {
@@ -108,7 +108,7 @@ pub fn pods_without_set(observed: &Observed) -> impl Iterator<Item = &Object<Pod
     observed.pods.iter().chain(&observed.etcd_pods).filter(left)
 }
 
-fn record(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> DynamicObject {
+fn record(observed: &Observed, desired: &Desired<'_>, set: &Object<StatefulSetFact>) -> DynamicObject {
     let mut secret = secrets::record(desired, &names::replaced(&set.name), KEY, text(set));
     if record_of(observed, &set.name).is_none() {
         reconcile::if_absent(&mut secret);
@@ -116,7 +116,7 @@ fn record(observed: &Observed, desired: &Desired<'_>, set: &Object<SetFact>) -> 
     secret
 }
 
-fn text(set: &Object<SetFact>) -> String {
+fn text(set: &Object<StatefulSetFact>) -> String {
     let mut set = set.clone();
     // These change with the status, and mean nothing for a StatefulSet that does not exist.
     (set.version, set.fact.current) = (String::new(), false);
@@ -126,8 +126,8 @@ fn text(set: &Object<SetFact>) -> String {
 }
 
 /// The StatefulSet of this name in a record, if the status confirms it.
-pub fn read(observed: &Observed, set: &str, record: Secret) -> Option<Object<SetFact>> {
+pub fn read(observed: &Observed, set: &str, record: Secret) -> Option<Object<StatefulSetFact>> {
     let text = record.data?.remove(KEY)?.0;
     confirmed(observed).filter(|digest| **digest == data_digest([(KEY, &text[..])].into_iter()))?;
-    serde_json::from_slice(&text).ok().filter(|recorded: &Object<SetFact>| recorded.name == set)
+    serde_json::from_slice(&text).ok().filter(|recorded: &Object<StatefulSetFact>| recorded.name == set)
 }

@@ -11,7 +11,7 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
 
 use super::claims;
-use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
+use crate::cluster::model::facts::{Object, PvcFact, StatefulSetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 
@@ -34,7 +34,7 @@ pub enum Keep {
 }
 
 /// What must happen before this StatefulSet is deleted; `None` if its PVCs are to be deleted with it, or are safe.
-pub fn keep(observed: &Observed, set: &Object<SetFact>, delete_claims: bool) -> Option<Keep> {
+pub fn keep(observed: &Observed, set: &Object<StatefulSetFact>, delete_claims: bool) -> Option<Keep> {
     if delete_claims {
         return None;
     }
@@ -63,7 +63,7 @@ pub fn effects<Action>(observed: &Observed, keep: &Keep) -> Vec<Effect<Action>> 
         }],
         Keep::Wait(_) => Vec::new(),
         Keep::Disown(set) => {
-            let disown = |claim: &Object<ClaimFact>| {
+            let disown = |claim: &Object<PvcFact>| {
                 let others: Vec<_> = claim.owners.iter().filter(|owner| owner.uid != *set).collect();
                 Effect::Patch {
                     what: ObjectId::of::<PersistentVolumeClaim>(namespace, &claim.name),
@@ -77,7 +77,7 @@ pub fn effects<Action>(observed: &Observed, keep: &Keep) -> Vec<Effect<Action>> 
     }
 }
 
-fn owned<'a>(observed: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a Object<ClaimFact>> {
+fn owned<'a>(observed: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a Object<PvcFact>> {
     observed
         .claims
         .iter()
@@ -85,18 +85,18 @@ fn owned<'a>(observed: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a O
 }
 
 /// PVCs that stay when the cluster is gone.
-pub fn kept(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn kept(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     ours(observed).filter(|claim| !is_deleted(observed, claim))
 }
 
 /// Whether any PVC stays, also one of a former cluster of this name.
 pub(in crate::cluster) fn any_stays(observed: &Observed) -> bool {
-    let goes = |claim: &Object<ClaimFact>| without_owner(observed).any(|it| it.uid == claim.uid);
+    let goes = |claim: &Object<PvcFact>| without_owner(observed).any(|it| it.uid == claim.uid);
     observed.claims.iter().any(|claim| !claim.deleting && !goes(claim))
 }
 
 /// PVCs that must be deleted one by one. Garbage collection deletes those that a StatefulSet still owns.
-pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     // A deletion in the foreground removes the StatefulSets before such a one gets its label.
     let unused = observed.claims.iter().filter(|it| {
         claims::is_unused(it) && !it.fact.is_prefilled && !it.deleting && !it.labels.contains_key(CLUSTER_UID)
@@ -104,12 +104,12 @@ pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<ClaimF
     ours(observed).chain(unused).filter(|claim| is_deleted(observed, claim) && claim.owners.is_empty())
 }
 
-fn ours(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+fn ours(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     observed.claims.iter().filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
 }
 
 /// Whether the spec wants a PVC to be deleted with the cluster.
-fn is_deleted(observed: &Observed, claim: &Object<ClaimFact>) -> bool {
+fn is_deleted(observed: &Observed, claim: &Object<PvcFact>) -> bool {
     // clusterctl overlooks a cluster that wakes up during the move, whose last writes are then only here.
     if observed.metadata.annotations.contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE) {
         return false;
@@ -134,7 +134,7 @@ pub fn release<Action>(observed: &Observed) -> Vec<Effect<Action>> {
 }
 
 /// PVCs that go with the cluster, and that only this StatefulSet shows to be its own.
-pub fn unlabelled<'a>(observed: &'a Observed, set: &Object<SetFact>) -> Vec<&'a Object<ClaimFact>> {
+pub fn unlabelled<'a>(observed: &'a Observed, set: &Object<StatefulSetFact>) -> Vec<&'a Object<PvcFact>> {
     let templates = set.fact.claim_templates();
     let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
     let all = names.flat_map(|name| claims::claims_of(observed, name, &set.name));

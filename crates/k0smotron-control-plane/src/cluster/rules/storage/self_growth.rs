@@ -11,13 +11,13 @@ use jiff::Timestamp;
 use super::volumes::{SIZE, Size, sizes};
 use super::{claims, space};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object, SetFact};
+use crate::cluster::model::facts::{Object, PvcFact, StatefulSetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{bytes, canonical};
 use crate::cluster::model::space::Usage;
 use crate::cluster::model::storage::ChosenClaim;
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 
 /// Annotation of a Cluster: the size to which its volumes have grown.
 pub const GROWN_SIZE: &str = "k0smotron.io/grown-size";
@@ -43,7 +43,7 @@ pub fn initial(observed: &Observed) -> Option<String> {
         return None;
     }
     let of_template =
-        |set: &Object<SetFact>| bytes(set.fact.claim_templates().first()?.pointer(SIZE)?.as_str()?);
+        |set: &Object<StatefulSetFact>| bytes(set.fact.claim_templates().first()?.pointer(SIZE)?.as_str()?);
     let existing = set(observed)
         .filter(|_| !is_blank(observed))
         .map_or_else(|| reached(observed), of_template)
@@ -131,14 +131,14 @@ pub fn is_pressing(observed: &Observed) -> bool {
 /// StatefulSet of etcd has to be replaced first. Two members would lose their quorum, which only a full etcd is worth.
 pub fn cannot_wait(
     observed: &Observed,
-    set: Set,
+    set: StatefulSetRole,
     remounts: &BTreeMap<String, Timestamp>,
     is_replaced: bool,
 ) -> bool {
     let is_due =
         |name: &str, created| remounts.get(name).is_some_and(|at| created < Some(*at) && *at <= observed.now);
     is_pressing(observed)
-        && observed.storage().runs_etcd() == (set == Set::Etcd)
+        && observed.storage().runs_etcd() == (set == StatefulSetRole::Etcd)
         && observed.etcd_record().is_none_or(|record| record.members.len() != 2)
         && (is_replaced || set.pods(observed).iter().any(|pod| is_due(&pod.name, pod.created)))
 }
@@ -194,7 +194,7 @@ fn recorded(observed: &Observed) -> Option<u64> {
 
 /// The size that all PVCs have asked for and got, even if a file system has yet to follow.
 fn reached(observed: &Observed) -> Option<u64> {
-    let reached = |claim: &Object<ClaimFact>| {
+    let reached = |claim: &Object<PvcFact>| {
         let requested = bytes(&claim.fact.requested);
         if claim.fact.file_system_pending.is_some() {
             requested
@@ -209,14 +209,14 @@ fn smallest(observed: &Observed) -> Option<u64> {
     bound(observed).filter_map(|claim| bytes(&claim.fact.capacity)).min()
 }
 
-fn bound(observed: &Observed) -> impl Iterator<Item = &Object<ClaimFact>> {
+fn bound(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     let is_own = move |claim| set(observed).is_none_or(|set| !claims::is_stranger(observed, set, claim));
     claims::with_data(observed)
         .filter(move |claim| claim.fact.phase == "Bound" && !claim.deleting && is_own(*claim))
 }
 
 /// The StatefulSet with the database.
-fn set(observed: &Observed) -> Option<&Object<SetFact>> {
+fn set(observed: &Observed) -> Option<&Object<StatefulSetFact>> {
     if observed.storage().runs_etcd() { observed.etcd.as_ref() } else { observed.control_plane.as_ref() }
 }
 

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::claims::claims_of;
 use super::{data_volume, database_in_pod, self_growth, unbound};
 use crate::cluster::model::desired::{DataVolume, Desired};
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::labels::OURS;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
@@ -24,7 +24,7 @@ use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{control_plane, etcd, nats};
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::permits::Set;
+use crate::cluster::rules::permits::StatefulSetRole;
 
 /// Where a claim template has its size.
 pub(super) const SIZE: &str = "/spec/resources/requests/storage";
@@ -36,7 +36,7 @@ const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 /// The size that the spec sets for the volumes of a StatefulSet that exists.
 pub struct Size<'a> {
     /// The StatefulSet.
-    pub set: &'a Object<SetFact>,
+    pub set: &'a Object<StatefulSetFact>,
     /// The name of its claim template.
     pub template: String,
     /// The size that was asked for in that template.
@@ -108,7 +108,7 @@ impl Size<'_> {
 
 /// The sizes that the spec sets, that of etcd first. Without one, volumes stay as they are.
 pub fn sizes<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Size<'a>> {
-    let size = |set: &'a Option<Object<SetFact>>, field, size: Option<&str>| {
+    let size = |set: &'a Option<Object<StatefulSetFact>>, field, size: Option<&str>| {
         let (set, grown) = (set.as_ref()?, grown(observed, field == ETCD_SIZE_FIELD));
         let size = grown.as_deref().or(size)?;
         let mut templates = asked_templates(set).into_iter();
@@ -148,7 +148,7 @@ fn is_of_nats(desired: &Desired<'_>, template: &Value) -> bool {
 pub fn live_or_new(
     observed: &Observed,
     desired: &Desired<'_>,
-    live: Option<&Object<SetFact>>,
+    live: Option<&Object<StatefulSetFact>>,
     new: Vec<Value>,
 ) -> Vec<Value> {
     live.map_or(new, |live| with_new_sizes(observed, desired, live, live.fact.claim_templates()))
@@ -157,7 +157,7 @@ pub fn live_or_new(
 fn with_new_sizes(
     observed: &Observed,
     desired: &Desired<'_>,
-    live: &Object<SetFact>,
+    live: &Object<StatefulSetFact>,
     mut templates: Vec<Value>,
 ) -> Vec<Value> {
     let of_successor =
@@ -176,9 +176,9 @@ pub fn larger(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
 pub fn changed(observed: &Observed, desired: &Desired<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    for (which, storage) in [(Set::ControlPlane, None), (Set::Etcd, Some("etcd"))] {
-        let is_fixed =
-            (which != Set::Etcd || desired.runs_etcd()) && unbound::of(observed, desired, which).is_none();
+    for (which, storage) in [(StatefulSetRole::ControlPlane, None), (StatefulSetRole::Etcd, Some("etcd"))] {
+        let is_fixed = (which != StatefulSetRole::Etcd || desired.runs_etcd())
+            && unbound::of(observed, desired, which).is_none();
         let live = which.of(observed).filter(|_| is_fixed).map_or_default(asked_templates);
         for (live, new) in live.into_iter().zip(new_templates(observed, desired, which)) {
             let storage = storage.or(is_of_nats(desired, &new).then_some("nats"));
@@ -210,7 +210,7 @@ pub fn replaced(observed: &Observed, desired: &Desired<'_>) -> Option<Validation
     let set = &observed
         .control_plane
         .as_ref()
-        .filter(|_| unbound::of(observed, desired, Set::ControlPlane).is_none())?
+        .filter(|_| unbound::of(observed, desired, StatefulSetRole::ControlPlane).is_none())?
         .fact;
     let live = set.claim_templates();
     let name = live
@@ -278,7 +278,7 @@ pub(crate) fn stateful_set(
     replicas: i32,
     template: &Template,
 ) -> DynamicObject {
-    let which = if part == Part::Etcd { Set::Etcd } else { Set::ControlPlane };
+    let which = if part == Part::Etcd { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane };
     let (live, new) = (which.of(observed), new_templates(observed, desired, which));
     let build = if part == Part::Etcd { etcd::stateful_set } else { control_plane::stateful_set };
     let asked = match live {
@@ -293,10 +293,11 @@ pub(crate) fn stateful_set(
 }
 
 /// The claim templates that a new StatefulSet would get.
-pub fn new_templates(observed: &Observed, desired: &Desired<'_>, which: Set) -> Vec<Value> {
-    let mut new = if which == Set::Etcd { etcd::claims(desired) } else { control_plane::claims(desired) };
+pub fn new_templates(observed: &Observed, desired: &Desired<'_>, which: StatefulSetRole) -> Vec<Value> {
+    let mut new =
+        if which == StatefulSetRole::Etcd { etcd::claims(desired) } else { control_plane::claims(desired) };
     if let Some(request) = new.first_mut().and_then(|template| template.pointer_mut(SIZE))
-        && let Some(size) = grown(observed, which == Set::Etcd)
+        && let Some(size) = grown(observed, which == StatefulSetRole::Etcd)
     {
         *request = size.into();
     }
@@ -309,9 +310,10 @@ pub fn new_templates(observed: &Observed, desired: &Desired<'_>, which: Set) -> 
 
 /// The labels that the user has put on both the Cluster and these pods, as a policy demands. A deployment tool might prune
 /// a PVC for one that only the Cluster has, and a backup might skip it for one that only the pods have.
-fn claim_labels(desired: &Desired<'_>, which: Set) -> BTreeMap<String, String> {
+fn claim_labels(desired: &Desired<'_>, which: StatefulSetRole) -> BTreeMap<String, String> {
     let of_etcd = desired.spec.etcd().and_then(|etcd| etcd.pod_template.as_ref());
-    let pod = json!(if which == Set::Etcd { of_etcd } else { desired.spec.pod_template.as_ref() });
+    let pod =
+        json!(if which == StatefulSetRole::Etcd { of_etcd } else { desired.spec.pod_template.as_ref() });
     let mut labels = desired.metadata.labels.clone();
     labels.retain(|key, value| {
         pod["metadata"]["labels"][key] == **value && !key.starts_with(OURS) && !is_tracking(key)
@@ -320,7 +322,7 @@ fn claim_labels(desired: &Desired<'_>, which: Set) -> BTreeMap<String, String> {
 }
 
 /// Those with which this one was created.
-pub fn asked_templates(set: &Object<SetFact>) -> Vec<Value> {
+pub fn asked_templates(set: &Object<StatefulSetFact>) -> Vec<Value> {
     let recorded = set.annotation(ASKED).and_then(|text| serde_json::from_str(text).ok());
     recorded.unwrap_or_else(|| set.fact.claim_templates())
 }

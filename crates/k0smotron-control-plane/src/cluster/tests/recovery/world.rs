@@ -10,7 +10,7 @@ use snapshot_jobs::Outcome;
 
 use super::super::settled::settled;
 use super::super::world::{exposed, named};
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::rules::recovery::phases::DesiredJob;
@@ -32,7 +32,7 @@ pub struct Content {
 pub struct World {
     pub observed: Observed,
     /// The PVCs that a move has left in the other management cluster.
-    pub left_behind: Vec<Object<ClaimFact>>,
+    pub left_behind: Vec<Object<PvcFact>>,
     /// By the uid of their PVC.
     pub volumes: BTreeMap<String, Content>,
     pub is_bucket_full: bool,
@@ -84,7 +84,7 @@ impl World {
         }
     }
 
-    pub fn new_claim(&mut self, name: &str) -> Object<ClaimFact> {
+    pub fn new_claim(&mut self, name: &str) -> Object<PvcFact> {
         let (uid, labels) = (self.number().to_string(), [("cluster".to_owned(), "one".to_owned())].into());
         Object { uid, labels, ..named(&self.observed, name, bound()) }
     }
@@ -260,6 +260,6 @@ impl World {
     }
 }
 
-fn bound() -> ClaimFact {
-    ClaimFact { phase: "Bound".into(), volume: "any".into(), ..ClaimFact::default() }
+fn bound() -> PvcFact {
+    PvcFact { phase: "Bound".into(), volume: "any".into(), ..PvcFact::default() }
 }

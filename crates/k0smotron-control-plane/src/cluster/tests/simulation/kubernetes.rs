@@ -7,7 +7,9 @@ use serde_json::Value;
 use super::controller_manager::{Move, Replica, protects_claim, sync};
 use super::story::Budget;
 use super::world::World;
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact, SetFact, config_secret, main_container};
+use crate::cluster::model::facts::{
+    Object, PodFact, PvcFact, StatefulSetFact, config_secret, main_container,
+};
 use crate::cluster::objects::keyring::{KEYS, stamp};
 
 /// A flag with this word makes a container exit, an image with it cannot be pulled, and a storage class of this name has no volumes.
@@ -197,13 +199,11 @@ impl World {
         self.delete(&uid.unwrap_or_default());
     }
 
-    pub fn create_claim(&mut self, name: String, spec: &Value) -> &mut Object<ClaimFact> {
+    pub fn create_claim(&mut self, name: String, spec: &Value) -> &mut Object<PvcFact> {
         let requested = spec["resources"]["requests"]["storage"].as_str().unwrap().to_owned();
         let class = spec["storageClassName"].as_str().unwrap_or_default().to_owned();
-        let claim = self.new_object(
-            name,
-            ClaimFact { phase: "Pending".into(), requested, class, ..ClaimFact::default() },
-        );
+        let claim = self
+            .new_object(name, PvcFact { phase: "Pending".into(), requested, class, ..PvcFact::default() });
         self.changed();
         self.api.claims.push(claim);
         self.api.claims.last_mut().unwrap()
@@ -219,7 +219,7 @@ impl World {
         }
     }
 
-    fn create_pod(&mut self, set: &Object<SetFact>, template: &Value, ordinal: i32) -> bool {
+    fn create_pod(&mut self, set: &Object<StatefulSetFact>, template: &Value, ordinal: i32) -> bool {
         let (name, spec) = (format!("{}-{ordinal}", set.name), &template["spec"]);
         if !self.provide_claim(set, &name)
             || self.refusal(memory(spec)).is_some()
@@ -254,7 +254,7 @@ impl World {
         true
     }
 
-    fn provide_claim(&mut self, set: &Object<SetFact>, pod: &str) -> bool {
+    fn provide_claim(&mut self, set: &Object<StatefulSetFact>, pod: &str) -> bool {
         if self.claim_of(pod).is_none()
             && let Some(template) = set.fact.claim_templates().first()
         {
@@ -333,7 +333,7 @@ impl World {
 }
 
 /// Gives a PVC a volume of the requested size.
-pub fn bind(claim: &mut ClaimFact) {
+pub fn bind(claim: &mut PvcFact) {
     (claim.phase, claim.volume) = ("Bound".into(), "any".into());
     (claim.capacity, claim.file_system_pending) = (claim.requested.clone(), None);
 }

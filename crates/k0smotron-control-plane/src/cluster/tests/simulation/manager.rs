@@ -12,7 +12,7 @@ use workload::Reach;
 use super::kubernetes::{NODES, memory};
 use super::world::World;
 use crate::cluster::decide;
-use crate::cluster::model::facts::{Object, SetFact};
+use crate::cluster::model::facts::{Object, StatefulSetFact};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor, WorkloadFacts};
 use crate::cluster::model::placement::Host;
@@ -187,7 +187,7 @@ impl World {
         observed
     }
 
-    fn recorded_set(&self, name: &str) -> Option<Object<SetFact>> {
+    fn recorded_set(&self, name: &str) -> Option<Object<StatefulSetFact>> {
         let record = self.applied.get(&("Secret".to_owned(), names::replaced(name)))?;
         replacement::read(&self.api, name, serde_json::from_value(record.clone()).unwrap())
     }

@@ -17,7 +17,7 @@ use super::manager::Manager;
 use super::snapshots::Bucket;
 use super::story::{Budget, Dice, Event, Shape, Story};
 use super::user::User;
-use crate::cluster::model::facts::{ClaimFact, Object, PodFact, SetFact};
+use crate::cluster::model::facts::{Object, PodFact, PvcFact, StatefulSetFact};
 use crate::cluster::model::observed::Observed;
 
 /// The seconds from one turn of Kubernetes, the user and the manager to the next.
@@ -42,7 +42,7 @@ pub struct World {
     /// By [`World::disk_of`].
     pub volumes: BTreeMap<String, Volume>,
     /// The PVCs in the management cluster that a move has left.
-    pub left_behind: Vec<Object<ClaimFact>>,
+    pub left_behind: Vec<Object<PvcFact>>,
     pub dead_nodes: BTreeMap<i32, Timestamp>,
     pub returned_nodes: BTreeMap<i32, Timestamp>,
     pub drains: super::drain::Drains,
@@ -164,7 +164,7 @@ impl World {
         self.api.etcd_pods.iter().chain(&self.api.pods)
     }
 
-    pub fn claim_of(&self, pod: &str) -> Option<&Object<ClaimFact>> {
+    pub fn claim_of(&self, pod: &str) -> Option<&Object<PvcFact>> {
         self.api.claims.iter().find(|claim| claim.name.ends_with(pod))
     }
 
@@ -179,7 +179,7 @@ impl World {
     }
 
     /// The StatefulSet and the pods that hold the database.
-    pub fn database(&self) -> (Option<&Object<SetFact>>, &[Object<PodFact>]) {
+    pub fn database(&self) -> (Option<&Object<StatefulSetFact>>, &[Object<PodFact>]) {
         let api = &self.api;
         if self.has_etcd() {
             (api.etcd.as_ref(), &api.etcd_pods)

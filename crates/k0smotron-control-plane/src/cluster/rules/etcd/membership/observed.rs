@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{Claim, Membership, Pod};
 use crate::cluster::model::desired::Desired;
-use crate::cluster::model::facts::{ClaimFact, Object};
+use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::rules::from_go::go_template;
@@ -32,7 +32,7 @@ impl Membership {
         });
         let prefix = "etcd-data-";
         let record = observed.etcd_record();
-        let is_foreign = |claim: &Object<ClaimFact>| {
+        let is_foreign = |claim: &Object<PvcFact>| {
             record.as_ref().zip(observed.etcd.as_ref()).is_some_and(|(record, etcd)| {
                 ordinal(&claim.name) >= Some(record.pods())
                     && !record.retired.contains(&claim.uid)
