@@ -20,7 +20,7 @@ pub fn is_requested(cluster: &Cluster) -> bool {
 
 /// A message if the data of a host might be rendered differently. `spec` is the JSON of `host`, at `path` in its object, and
 /// `contents` has what it refers to, by field.
-pub fn obstacle(
+pub fn blocker(
     path: &str,
     spec: &Value,
     host: HostSpec<'_>,
@@ -71,7 +71,7 @@ mod tests {
         let typed: K0sConfigSpec = serde_json::from_value(spec.clone()).unwrap();
         let contents =
             contents.iter().map(|(field, content)| ((*field).to_owned(), content.to_vec())).collect();
-        Some(obstacle("spec", &json!(typed), typed.host(), &contents)?.split(' ').next()?.to_owned())
+        Some(blocker("spec", &json!(typed), typed.host(), &contents)?.split(' ').next()?.to_owned())
     }
 
     #[test]

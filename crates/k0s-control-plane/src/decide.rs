@@ -9,7 +9,7 @@ use reconcile::Tie;
 use workload::keys;
 
 use crate::model::{FINALIZER, Observed};
-use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
+use crate::rules::blockers::{creation_blocker, spec_blocker, topology_blocker};
 use crate::rules::repair::{self, Repair};
 use crate::rules::{
     adoption, before, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restarts,
@@ -68,11 +68,11 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if observed.is_deleting() {
         let orphans = has_finalizer(FINALIZER_ORPHAN);
         let step = if orphans { membership::Step::RemoveFinalizer } else { membership::decide(facts) };
-        let obstacle = before::deletion_obstacle(observed).filter(|_| step == membership::Step::DeleteAll);
-        return obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message));
+        let blocker = before::deletion_blocker(observed).filter(|_| step == membership::Step::DeleteAll);
+        return blocker.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message));
     }
-    let obstacle = spec_obstacle(observed);
-    if let (None, Some((reason, message))) = (&observed.cluster, &obstacle) {
+    let blocker = spec_blocker(observed);
+    if let (None, Some((reason, message))) = (&observed.cluster, &blocker) {
         return Step::Wait(*reason, message.clone());
     }
     if let Some(step) = crate::take_over::step(observed, facts) {
@@ -96,10 +96,10 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if let Some(step) = Some(recovery::decide(observed, facts)).filter(|step| step.holds(observed)) {
         return Step::Recovery(step);
     }
-    if obstacle.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
+    if blocker.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;
     }
-    if obstacle.is_none()
+    if blocker.is_none()
         && let encryption::Next::Write(change) = keyring::next(observed, facts)
     {
         return Step::WriteKeyring(change);
@@ -111,9 +111,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         Ok(step) => step,
         Err((reason, message)) => return Step::Wait(reason, message),
     };
-    let obstacle = match step {
-        membership::Step::Wait(Cause::NoSpec) => obstacle,
-        membership::Step::Wait(_) if !observed.errors.is_empty() => obstacle,
+    let blocker = match step {
+        membership::Step::Wait(Cause::NoSpec) => blocker,
+        membership::Step::Wait(_) if !observed.errors.is_empty() => blocker,
         // It may have started long ago, while no manager ran.
         membership::Step::Replace(name) | membership::Step::Remediate(name, _)
             if !facts.initialized && observed.workload.yes().is_some() =>
@@ -123,20 +123,20 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
             Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
-        _ if step.needs_new_machine() => creation_obstacle(observed),
-        membership::Step::Delete(_) => keyring::obstacle(observed),
-        membership::Step::StartUpdate(_) => topology_obstacle(observed)
+        _ if step.needs_new_machine() => creation_blocker(observed),
+        membership::Step::Delete(_) => keyring::blocker(observed),
+        membership::Step::StartUpdate(_) => topology_blocker(observed)
             .or_else(|| update_checks::awaited_survey(observed))
-            .or_else(|| before::upgrade_obstacle(observed)),
+            .or_else(|| before::upgrade_blocker(observed)),
         membership::Step::Settled => refused::impossible_change(observed)
             .map(|why| (reconciled::CHANGE_REFUSED, why))
-            .or_else(|| restarts::obstacle(observed)),
+            .or_else(|| restarts::blocker(observed)),
         _ => None,
     };
-    let obstacle = obstacle
-        .or_else(|| endpoint::obstacle(observed, &step))
+    let blocker = blocker
+        .or_else(|| endpoint::blocker(observed, &step))
         .or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
-    obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
+    blocker.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
 }
 
 fn without_host<'a>(observed: &'a Observed, facts: &Facts) -> Option<Step<'a>> {
@@ -153,7 +153,7 @@ fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
         return Some(Step::RecordSize(size));
     }
     let (step, (reason, finding)) = (repair.as_ref()?.step()?, repair?.finding);
-    let obstacle = match step {
+    let blocker = match step {
         membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
             Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
@@ -162,9 +162,9 @@ fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
         {
             Some((reason, format!("{finding}; {why}")))
         }
-        _ => endpoint::obstacle(observed, &step),
+        _ => endpoint::blocker(observed, &step),
     };
-    Some(obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message)))
+    Some(blocker.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message)))
 }
 
 fn ownership(observed: &Observed) -> Option<Step<'_>> {

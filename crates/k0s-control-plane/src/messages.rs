@@ -18,7 +18,7 @@ use crate::model::annotations::{PAUSE_ROLLOUT, SKIP_LEAVE};
 use crate::model::{Observed, OwnMachine};
 use crate::rules::outage::why_unknown;
 use crate::rules::{
-    certificates, endpoint, health_paths, in_place, late_endpoint, obstacles, refused, up_to_date,
+    blockers, certificates, endpoint, health_paths, in_place, late_endpoint, refused, up_to_date,
 };
 use crate::status::AVAILABLE_AFTER;
 
@@ -70,7 +70,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             ),
         ),
         Cause::NoSpec => {
-            obstacles::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new()))
+            blockers::spec_blocker(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new()))
         }
         Cause::Unreachable if let Some(lost) = &observed.lost_quorum => {
             (reasons::QUORUM_LOST, lost_quorum(observed, lost))

@@ -40,7 +40,7 @@ pub async fn observe(
     let object = &reconcile.object;
     let mut observed = Observed::new(object.clone(), reconcile.now);
     (observed.errors, observed.seed) = (reconcile.errors.clone(), reconcile.seed);
-    observed.take_over_obstacle = controller.context.take_over_obstacle();
+    observed.take_over_blocker = controller.context.take_over_blocker();
     if let Some(owner) = cluster_api::cluster_owner(&object.metadata) {
         let cluster =
             reconcile.get_here(&controller.clusters, owner.name).await?.map(|entry| entry.fact.clone());

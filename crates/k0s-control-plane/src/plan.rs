@@ -132,7 +132,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
 /// The take-over itself writes no status, because the cluster may answer only through a tunnel that is not in use yet.
 fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reason: Reason) -> OwnPlan {
     plan.disruptive = !plan.effects.is_empty();
-    if observed.take_over_obstacle.is_some() {
+    if observed.take_over_blocker.is_some() {
         plan.next = reconcile::Next::In(std::time::Duration::from_mins(1));
     }
     if plan.disruptive {

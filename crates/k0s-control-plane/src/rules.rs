@@ -2,6 +2,7 @@
 
 pub mod adoption;
 pub mod before;
+pub mod blockers;
 pub mod certificates;
 pub mod components;
 pub mod config;
@@ -19,7 +20,6 @@ pub mod late_endpoint;
 pub mod machine_template;
 pub mod node_local;
 pub mod objects;
-pub mod obstacles;
 pub mod outage;
 pub mod placement;
 pub mod ranges;

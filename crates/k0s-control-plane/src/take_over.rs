@@ -13,7 +13,7 @@ use takeover::machines::{self, FORCE};
 use crate::decide::Step;
 use crate::model::annotations::CONFIG_HASH;
 use crate::model::{Action, Observed, machines_of_go, patch};
-use crate::rules::obstacles::spec_obstacle;
+use crate::rules::blockers::spec_blocker;
 use crate::rules::{tunnel, up_to_date};
 
 /// While this holds, nothing is written but the status and the effects of [`step`].
@@ -29,10 +29,10 @@ pub fn step(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
     if !is_due(observed) {
         return None;
     }
-    if let Some(why) = &observed.take_over_obstacle {
+    if let Some(why) = &observed.take_over_blocker {
         return Some(Step::Wait(reconciled::NOT_TAKEN_OVER, why.clone()));
     }
-    if let Some((reason, message)) = spec_obstacle(observed) {
+    if let Some((reason, message)) = spec_blocker(observed) {
         return Some(Step::Wait(reason, message));
     }
     if observed.workload.yes().is_some_and(Option::is_none) {

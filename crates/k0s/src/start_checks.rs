@@ -52,7 +52,7 @@ impl Survey {
 
     /// Why the host would stop working after this update, and the remedy. `profile_refuses_cgroup_v1` is false if the
     /// profile is not known.
-    pub fn obstacle(&self, from: &Version, to: &Version, profile_refuses_cgroup_v1: bool) -> Option<String> {
+    pub fn blocker(&self, from: &Version, to: &Version, profile_refuses_cgroup_v1: bool) -> Option<String> {
         let rejects = |check: Feature| check.arrives(from, to) && !self.ignores_checks;
         let kubelet_exits = Feature::KubeletRefusesCgroupV1.arrives(from, to)
             && profile_refuses_cgroup_v1
@@ -122,8 +122,8 @@ mod tests {
 
     const PATH: &str = "/etc/k0s/containerd.d/gpu.toml";
 
-    fn obstacle(host: &Survey, from: &str, to: &str, profile_refuses: bool) -> String {
-        host.obstacle(&from.parse().unwrap(), &to.parse().unwrap(), profile_refuses).unwrap_or_default()
+    fn blocker(host: &Survey, from: &str, to: &str, profile_refuses: bool) -> String {
+        host.blocker(&from.parse().unwrap(), &to.parse().unwrap(), profile_refuses).unwrap_or_default()
     }
 
     fn with_args(args: &[&str]) -> Survey {
@@ -154,21 +154,21 @@ mod tests {
     #[test]
     fn k0s_33_old_drop_ins_stop_only_the_step_to_containerd_2_without_the_waiver() {
         let host = |args| Survey { old_drop_ins: vec![PATH.into()], ..with_args(args) };
-        assert!(obstacle(&host(&[]), "1.35.7", "1.36.3", true).contains(PATH));
+        assert!(blocker(&host(&[]), "1.35.7", "1.36.3", true).contains(PATH));
         assert!(
-            obstacle(&host(&["--ignore-pre-flight-checks=false"]), "1.35.7", "1.36.3", true).contains(PATH)
+            blocker(&host(&["--ignore-pre-flight-checks=false"]), "1.35.7", "1.36.3", true).contains(PATH)
         );
-        assert_eq!(obstacle(&host(&[WAIVER]), "1.35.7", "1.36.3", true), "");
-        assert_eq!(obstacle(&host(&[]), "1.34.10", "1.35.7", true), "");
-        assert_eq!(obstacle(&host(&[]), "1.36.1", "1.36.3", true), "");
+        assert_eq!(blocker(&host(&[WAIVER]), "1.35.7", "1.36.3", true), "");
+        assert_eq!(blocker(&host(&[]), "1.34.10", "1.35.7", true), "");
+        assert_eq!(blocker(&host(&[]), "1.36.1", "1.36.3", true), "");
     }
 
     #[test]
     fn i46_a_flag_of_cadvisor_stops_only_the_step_to_1_37_also_with_the_waiver() {
         let host = with_args(&[WAIVER, "--kubelet-extra-args=--v=2 --boot-id-file=/a"]);
-        assert!(obstacle(&host, "1.36.3", "1.37.1", true).contains("--boot-id-file,"));
+        assert!(blocker(&host, "1.36.3", "1.37.1", true).contains("--boot-id-file,"));
         assert!(needs_survey(&"1.36.3".parse().unwrap(), &"1.37.1".parse().unwrap()));
-        assert_eq!(obstacle(&host, "1.35.7", "1.36.3", true), "");
+        assert_eq!(blocker(&host, "1.35.7", "1.36.3", true), "");
     }
 
     #[test]
@@ -182,13 +182,13 @@ mod tests {
             (&[WAIVER], "1.34.10", "1.35.7", false, [false, false]),
             (&[WAIVER, flag], "1.34.10", "1.35.7", true, [false, false]),
         ] {
-            let why = obstacle(&Survey { cgroup_v1: true, ..with_args(args) }, from, to, profile_refuses);
+            let why = blocker(&Survey { cgroup_v1: true, ..with_args(args) }, from, to, profile_refuses);
             assert_eq!(
                 [WAIVER, "profile default"].map(|it| why.contains(it)),
                 missing,
                 "{args:?} {to}: {why}"
             );
-            assert_eq!(obstacle(&with_args(args), from, to, profile_refuses), "");
+            assert_eq!(blocker(&with_args(args), from, to, profile_refuses), "");
         }
     }
 }

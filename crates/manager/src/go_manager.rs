@@ -34,13 +34,12 @@ pub async fn give_way(context: &Context, mode: Mode, namespace: &str) {
         return stopped.await;
     }
     tracing::warn!(namespace, holder, "a Go manager is active, so no cluster is taken over; {REMEDY}");
-    context
-        .set_take_over_obstacle(Some(format!("a Go manager is active in namespace {namespace}; {REMEDY}")));
+    context.set_take_over_blocker(Some(format!("a Go manager is active in namespace {namespace}; {REMEDY}")));
     let later = context.clone();
     context.spawn(async move {
         if later.stop().run_until_cancelled(stopped).await.is_some() {
             tracing::info!("the Go manager has stopped");
-            later.set_take_over_obstacle(None);
+            later.set_take_over_blocker(None);
         }
     });
 }

@@ -53,7 +53,7 @@ struct Inner {
     features: OnceLock<&'static [&'static str]>,
     job_image: OnceLock<String>,
     job_pull_secrets: OnceLock<Vec<String>>,
-    take_over_obstacle: Mutex<Option<String>>,
+    take_over_blocker: Mutex<Option<String>>,
     /// The management cluster has none.
     budget: OnceLock<Arc<Budget>>,
     clusters: watch::Sender<Option<Cache<bool>>>,
@@ -135,7 +135,7 @@ impl Context {
             features: OnceLock::new(),
             job_image: OnceLock::new(),
             job_pull_secrets: OnceLock::new(),
-            take_over_obstacle: Mutex::default(),
+            take_over_blocker: Mutex::default(),
             budget: OnceLock::new(),
             clusters: watch::Sender::new(None),
             running: watch::Sender::new(0),
@@ -253,14 +253,14 @@ impl Context {
         self.0.job_pull_secrets.get().map_or(&[], Vec::as_slice)
     }
 
-    /// Sets or clears [`Self::take_over_obstacle`].
-    pub fn set_take_over_obstacle(&self, why: Option<String>) {
-        *lock(&self.0.take_over_obstacle) = why;
+    /// Sets or clears [`Self::take_over_blocker`].
+    pub fn set_take_over_blocker(&self, why: Option<String>) {
+        *lock(&self.0.take_over_blocker) = why;
     }
 
     /// Why no object of another manager may be taken over now. A change triggers no reconcile.
-    pub fn take_over_obstacle(&self) -> Option<String> {
-        lock(&self.0.take_over_obstacle).clone()
+    pub fn take_over_blocker(&self) -> Option<String> {
+        lock(&self.0.take_over_blocker).clone()
     }
 
     pub(crate) fn sync_period(&self) -> Option<Duration> {

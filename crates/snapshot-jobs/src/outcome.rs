@@ -91,7 +91,7 @@ pub struct PodFacts {
     /// The uid of its Job.
     pub job_uid: String,
     started: bool,
-    obstacle: Option<String>,
+    blocker: Option<String>,
     /// Why an image cannot be pulled, with the remedy, and whether that will last.
     failed_pull: Option<(String, bool)>,
     result: Option<Result<Report, Failure>>,
@@ -107,7 +107,7 @@ impl PodFacts {
             started: status
                 .and_then(|status| state(status, CONTAINER))
                 .is_some_and(|it| it.running.is_some()),
-            obstacle: status.and_then(obstacle),
+            blocker: status.and_then(blocker),
             failed_pull: status.and_then(failed_pull),
             result: status.and_then(|status| result(&job, status)),
             job,
@@ -126,7 +126,7 @@ fn explanation(reason: Option<&String>, message: Option<&String>) -> String {
     format!("{:.330}", parts.join(": "))
 }
 
-fn obstacle(status: &PodStatus) -> Option<String> {
+fn blocker(status: &PodStatus) -> Option<String> {
     let mut conditions = status.conditions.iter().flatten();
     if let Some(it) = conditions.find(|it| it.type_ == "PodScheduled" && it.status == "False") {
         return Some(explanation(it.reason.as_ref(), it.message.as_ref()));
@@ -237,7 +237,7 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
             format!("the pod of Job {name} cannot pull its image {why}"),
         ),
         (None, Some(pod)) if !pod.started => {
-            let why = pod.obstacle.as_ref().map_or_default(|why| format!(" ({why})"));
+            let why = pod.blocker.as_ref().map_or_default(|why| format!(" ({why})"));
             (
                 job.created,
                 TIME_TO_START,

@@ -19,7 +19,7 @@ pub use database::other_database;
 pub use fields::with_one_template_owner;
 pub use pending::{pending_in_control_plane, pending_in_etcd};
 pub use script::{etcd_prologue, prologue};
-pub use shape::{Obstacle, StatefulSetShape, obstacle};
+pub use shape::{StatefulSetShape, TakeOverBlocker, blocker};
 
 /// Annotation of a StatefulSet that was taken over: a [`Record`]. It stays after the conversion.
 pub const TAKEN_OVER: &str = "k0smotron.io/taken-over";

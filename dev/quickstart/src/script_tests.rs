@@ -39,8 +39,8 @@ fn listening(address: &str) -> String {
 }
 
 #[test]
-fn an_obstacle_is_named_with_its_remedy_before_anything_changes() {
-    for (computer, obstacle, remedy) in [
+fn a_blocker_is_named_with_its_remedy_before_anything_changes() {
+    for (computer, blocker, remedy) in [
         ("uname() { echo Darwin; }", "Darwin", "hack/install"),
         (r#"command() { [ "$2" != apt-get ]; }"#, "needs apt", "hack/install"),
         ("CARGO_VERSION=1.65.0", "cargo 1.65.0", "rustup"),
@@ -51,7 +51,7 @@ fn an_obstacle_is_named_with_its_remedy_before_anything_changes() {
         ("K0SMOTRON_TIMEOUT_FACTOR=1.5", "K0SMOTRON_TIMEOUT_FACTOR", "whole number"),
     ] {
         let (printed, changes) = run(computer, "up");
-        assert!(printed.contains(obstacle) && printed.contains(remedy), "{computer}: {printed}");
+        assert!(printed.contains(blocker) && printed.contains(remedy), "{computer}: {printed}");
         assert_eq!(changes, "", "{computer}");
     }
 }

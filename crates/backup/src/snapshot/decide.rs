@@ -30,7 +30,7 @@ use workload::Reach;
 use super::Refusal;
 use super::observe::Observed;
 use super::record::{Record, Stage};
-use super::source::Obstacle;
+use super::source::Blocker;
 use crate::retention;
 use crate::subject::State;
 
@@ -92,9 +92,9 @@ pub fn decide(observed: &Observed) -> Step {
         }
     };
     let began = record.draft.taken_at.as_ref().map_or(observed.now, |time| time.0);
-    match observed.hosting_obstacle() {
-        Some(Obstacle::NotYet(why)) => return unavailable(observed, began + FOR_DISTANT_JOB, why),
-        Some(Obstacle::Never(refusal)) => return fail(refusal.clone()),
+    match observed.hosting_blocker() {
+        Some(Blocker::NotYet(why)) => return unavailable(observed, began + FOR_DISTANT_JOB, why),
+        Some(Blocker::Never(refusal)) => return fail(refusal.clone()),
         None => {}
     }
     let outcome = match &observed.node_job {
@@ -185,11 +185,11 @@ fn upload(observed: &Observed) -> Step {
         }
         State::Serving | State::Other => {}
     }
-    let database = observed.hosting_obstacle().map(Err).or(observed.database.as_ref().map(Result::as_ref));
+    let database = observed.hosting_blocker().map(Err).or(observed.database.as_ref().map(Result::as_ref));
     let found = match (database, &observed.record) {
         (None, _) => return Step::Queue(storage),
-        (Some(Err(Obstacle::NotYet(why))), _) => return unavailable(observed, requested + FOR_DATABASE, why),
-        (Some(Err(Obstacle::Never(refusal))), _) => return fail(refusal.clone()),
+        (Some(Err(Blocker::NotYet(why))), _) => return unavailable(observed, requested + FOR_DATABASE, why),
+        (Some(Err(Blocker::Never(refusal))), _) => return fail(refusal.clone()),
         (Some(Ok(found)), Some((record, _))) if found.data_id != record.draft.data_id => {
             let why = format!("Cluster {cluster} has been replaced; create a new Snapshot");
             return fail(Refusal(DATABASE_UNAVAILABLE, why));
@@ -255,9 +255,9 @@ fn finished(observed: &Observed) -> Step {
         None if subject.is_some_and(|it| retention::must_be_marked(it, &observed.snapshot)) => {
             Step::Act(Action::Keep)
         }
-        None if has_expired => match observed.hosting_obstacle() {
-            Some(Obstacle::NotYet(why)) => Step::Wait((*why).to_owned()),
-            Some(Obstacle::Never(Refusal(_, why))) => Step::NotDeleted(why.clone()),
+        None if has_expired => match observed.hosting_blocker() {
+            Some(Blocker::NotYet(why)) => Step::Wait((*why).to_owned()),
+            Some(Blocker::Never(Refusal(_, why))) => Step::NotDeleted(why.clone()),
             None => Step::Act(Action::StartJob(Stage::DeleteFiles)),
         },
         None if subject.is_some_and(|subject| retention::is_old_failure(subject, all, &name)) => Step::Delete,

@@ -12,7 +12,7 @@ use snapshot_jobs::Objects;
 use workload::HostingPlace;
 
 use super::Refusal;
-use super::source::Obstacle;
+use super::source::Blocker;
 use crate::Backups;
 
 /// A Snapshot owns nothing there and has no finalizer, so the hosting cluster cleans up if one is deleted meanwhile. It is
@@ -20,7 +20,7 @@ use crate::Backups;
 const SECONDS_TO_LIVE: u32 = 7200;
 
 /// The hosting cluster, or why it cannot be used; `None` if the pods run in the management cluster.
-pub async fn find(backups: &Backups, cluster: &HostedCluster) -> Option<Result<HostingPlace, Obstacle>> {
+pub async fn find(backups: &Backups, cluster: &HostedCluster) -> Option<Result<HostingPlace, Blocker>> {
     cluster.spec.hosting_kubeconfig()?;
     if is_true(cluster.conditions(), PAUSED) {
         // The hosted controller would not notice that the grant for the kubeconfig has ended.
@@ -33,7 +33,7 @@ pub async fn find(backups: &Backups, cluster: &HostedCluster) -> Option<Result<H
         return Some(Err("the hosting cluster cannot be used".into()));
     };
     Some(match backups.snapshots.in_hosting_cluster(&place.context).missing_right_to_watch().await {
-        Some(why) => Err(Obstacle::Never(Refusal(JOB_FAILED, format!("No Job can run: {why}")))),
+        Some(why) => Err(Blocker::Never(Refusal(JOB_FAILED, format!("No Job can run: {why}")))),
         None => Ok(place),
     })
 }

@@ -22,7 +22,7 @@ use workload::{HostingPlace, Reach};
 
 use super::decide::{Step, decide};
 use super::record::{self, Record, Stage};
-use super::source::{self, Found, Hosted, Obstacle};
+use super::source::{self, Blocker, Found, Hosted};
 use super::{Taker, hosting, node_job};
 use crate::indexes;
 use crate::subject::{State, Subject};
@@ -45,13 +45,13 @@ pub struct Observed {
     /// The record, and the uid of its Secret.
     pub record: Option<(Record, String)>,
     /// The hosting cluster or why it cannot be used, if the control plane runs in one.
-    pub hosting: Option<Result<HostingPlace, Obstacle>>,
+    pub hosting: Option<Result<HostingPlace, Blocker>>,
     /// Its Jobs in the management cluster, or in the hosting cluster.
     pub jobs: Vec<(Stage, JobState)>,
     /// Its Job in the workload cluster; `None` if there is none.
     pub node_job: Option<Reach<Outcome>>,
     /// The database is looked for only when the Snapshot has a slot and no Job.
-    pub database: Option<Result<Found, Obstacle>>,
+    pub database: Option<Result<Found, Blocker>>,
 }
 
 impl Observed {
@@ -59,14 +59,14 @@ impl Observed {
         self.hosting.as_ref()?.as_ref().ok()
     }
 
-    pub fn hosting_obstacle(&self) -> Option<&Obstacle> {
+    pub fn hosting_blocker(&self) -> Option<&Blocker> {
         self.hosting.as_ref()?.as_ref().err()
     }
 
     /// The cluster with the pods, the keys and the Jobs of its control plane.
     pub(super) fn place<'a>(&'a self, taker: &'a Taker) -> anyhow::Result<&'a Context> {
         // Objects of the same name in the management cluster are those of somebody else.
-        anyhow::ensure!(self.hosting_obstacle().is_none(), "the hosting cluster cannot be used");
+        anyhow::ensure!(self.hosting_blocker().is_none(), "the hosting cluster cannot be used");
         Ok(self.hosting_place().map_or(&taker.context, |it| &it.context))
     }
 }
@@ -109,7 +109,7 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
     if let Some(cluster) = hosted {
         observed.hosting = hosting::find(backups, cluster).await;
     }
-    if observed.hosting_obstacle().is_some() {
+    if observed.hosting_blocker().is_some() {
         // An outage there must not keep the Snapshots of other clusters waiting.
         taker.slots.release(&reconcile.key);
         return Ok(observed);

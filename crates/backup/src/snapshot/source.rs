@@ -38,13 +38,13 @@ pub struct Found {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Obstacle {
+pub enum Blocker {
     /// It may pass by itself.
     NotYet(&'static str),
     Never(Refusal),
 }
 
-impl From<&'static str> for Obstacle {
+impl From<&'static str> for Blocker {
     fn from(why: &'static str) -> Self {
         Self::NotYet(why)
     }
@@ -59,7 +59,7 @@ pub struct Hosted<'a> {
 }
 
 impl Hosted<'_> {
-    pub fn find(&self, database: Database, now: Timestamp) -> Result<Found, Obstacle> {
+    pub fn find(&self, database: Database, now: Timestamp) -> Result<Found, Blocker> {
         let mut records = self.config_maps.iter().filter_map(|map| map.data.as_ref());
         let record = records.find_map(|data| Some((data.get("dataID")?, data)));
         let (data_id, record) = record.ok_or("the control plane has not applied spec.backup")?;
@@ -126,8 +126,8 @@ fn container<'a>(spec: &'a PodSpec, name: &str) -> Option<&'a Container> {
     spec.containers.iter().find(|container| container.name == name)
 }
 
-fn sqlite(set: &StatefulSet, pod: Option<&Pod>) -> Result<Source, Obstacle> {
-    let refuse = |why: &str| Obstacle::Never(Refusal(UNSUPPORTED_STORAGE, why.to_owned()));
+fn sqlite(set: &StatefulSet, pod: Option<&Pod>) -> Result<Source, Blocker> {
+    let refuse = |why: &str| Blocker::Never(Refusal(UNSUPPORTED_STORAGE, why.to_owned()));
     let claims = set.spec.iter().flat_map(|spec| spec.volume_claim_templates.iter().flatten());
     let mut modes = claims.filter_map(|claim| claim.spec.as_ref()?.access_modes.as_ref()).flatten();
     if pod.is_some() && modes.any(|mode| mode == "ReadWriteOncePod") {
@@ -173,7 +173,7 @@ pub fn on_machines(
     configs: &[K0sControllerConfig],
     database: Database,
     seed: u64,
-) -> Result<Found, Obstacle> {
+) -> Result<Found, Blocker> {
     let cluster = cluster.ok_or("the Cluster does not exist")?;
     let data_id = cluster.annotations().get(CLUSTER_ID).ok_or("the cluster has not started")?;
     let usable = machines.iter().filter(|it| it.is_control_plane() && !it.is_deleting());

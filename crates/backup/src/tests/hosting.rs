@@ -6,16 +6,16 @@ use super::*;
 use crate::snapshot::Refusal;
 use crate::snapshot::decide::{Action, Step, decide};
 use crate::snapshot::record::Record;
-use crate::snapshot::source::Obstacle;
+use crate::snapshot::source::Blocker;
 
-const OUTAGE: Obstacle = Obstacle::NotYet("the hosting cluster cannot be used");
+const OUTAGE: Blocker = Blocker::NotYet("the hosting cluster cannot be used");
 
-fn forbidden() -> Obstacle {
-    Obstacle::Never(Refusal(JOB_FAILED, "may not list jobs".into()))
+fn forbidden() -> Blocker {
+    Blocker::Never(Refusal(JOB_FAILED, "may not list jobs".into()))
 }
 
-fn step(observed: &Observed, obstacle: Obstacle, minute: i64) -> Step {
-    decide(&Observed { hosting: Some(Err(obstacle)), now: at(minute), ..observed.clone() })
+fn step(observed: &Observed, blocker: Blocker, minute: i64) -> Step {
+    decide(&Observed { hosting: Some(Err(blocker)), now: at(minute), ..observed.clone() })
 }
 
 fn begun(stage: Stage) -> Observed {

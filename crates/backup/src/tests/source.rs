@@ -4,7 +4,7 @@ use snapshot_jobs::{Source, Volume};
 
 use super::*;
 use crate::snapshot::remote_etcd;
-use crate::snapshot::source::{Found, Hosted, Obstacle, on_machines};
+use crate::snapshot::source::{Blocker, Found, Hosted, on_machines};
 
 fn pod_spec() -> Value {
     json!({"containers": [{"name": "sidecar"},
@@ -100,7 +100,7 @@ fn a_volume_for_a_single_pod_is_refused() {
     hosted.set.as_mut().unwrap().spec.as_mut().unwrap().volume_claim_templates =
         from_value(json!([{"spec": {"accessModes": ["ReadWriteOncePod"]}}])).unwrap();
     assert!(
-        matches!(hosted.find(Sqlite, at(1)), Err(Obstacle::Never(why)) if why.1.contains("ReadWriteOncePod"))
+        matches!(hosted.find(Sqlite, at(1)), Err(Blocker::Never(why)) if why.1.contains("ReadWriteOncePod"))
     );
 }
 

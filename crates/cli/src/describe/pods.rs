@@ -143,8 +143,8 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
     if has_begun {
         return unready(gathered, pod, since);
     }
-    let obstacles = ["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"];
-    let (reason, why) = match last_event(gathered, pod, &obstacles) {
+    let blockers = ["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"];
+    let (reason, why) = match last_event(gathered, pod, &blockers) {
         Some(event) if event["reason"] == "FailedCreatePodSandBox" => {
             (reasons::NO_SANDBOX, text(event, "/message").to_owned())
         }

@@ -337,7 +337,7 @@ impl Hosts {
         let mut found = content::read(&self.client, namespace, spec.common()).await?;
         if facts.cluster.as_ref().is_some_and(|it| it.legacy_jinja) {
             facts.legacy_jinja =
-                api::legacy_jinja::obstacle("spec", &json!(spec), spec.common(), &found.contents);
+                api::legacy_jinja::blocker("spec", &json!(spec), spec.common(), &found.contents);
         }
         // A RemoteMachine has another reader than cloud-init.
         let is_lenient = facts.owner.as_ref().is_some_and(|it| it.remote);

@@ -74,13 +74,13 @@ impl Site {
             let error = host.try_exec(BOOTSTRAP).await.unwrap().stderr;
             assert!(error.contains(place), "{place}: {error}");
         };
-        let obstacle = format!("/etc/systemd/system/k0s{role}.service.d");
+        let blocker = format!("/etc/systemd/system/k0s{role}.service.d");
         host.exec(&format!(
-            "mkdir {obstacle} && printf '[Service]\\nExecStartPre=false\\n' >{obstacle}/a.conf"
+            "mkdir {blocker} && printf '[Service]\\nExecStartPre=false\\n' >{blocker}/a.conf"
         ))
         .await?;
         fails_in("phase start").await;
-        host.exec(&format!("rm -r {obstacle} && systemctl daemon-reload")).await?;
+        host.exec(&format!("rm -r {blocker} && systemctl daemon-reload")).await?;
         fails_in("postK0sCommands[1]").await;
         let process = format!("systemctl show -p MainPID k0s{role}");
         let before = host.exec(&process).await?;

@@ -69,7 +69,7 @@ pub struct Observed {
     /// The change with which a controller has just restarted. It is read only then.
     pub applied_change: Option<api::records::restart::Change>,
     /// Why this manager takes nothing over now.
-    pub take_over_obstacle: Option<String>,
+    pub take_over_blocker: Option<String>,
 }
 
 impl Observed {
@@ -108,7 +108,7 @@ impl Observed {
             health: None,
             original: None,
             applied_change: None,
-            take_over_obstacle: None,
+            take_over_blocker: None,
         }
     }
 

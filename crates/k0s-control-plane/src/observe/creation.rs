@@ -94,7 +94,7 @@ pub async fn missing_reference(
         return Ok(Some((REFERENCE_MISSING, why)));
     }
     if observed.cluster.as_ref().is_some_and(legacy_jinja::is_requested)
-        && let Some(why) = legacy_jinja::obstacle(path, &json!(spec), spec.host(), &found.contents)
+        && let Some(why) = legacy_jinja::blocker(path, &json!(spec), spec.host(), &found.contents)
     {
         return Ok(Some((LEGACY_JINJA, why)));
     }

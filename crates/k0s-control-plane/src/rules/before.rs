@@ -70,18 +70,18 @@ fn deletion(observed: &Observed) -> Option<Wait> {
     gate(observed).deletion().filter(|_| is_possible)
 }
 
-fn as_obstacle(wait: Wait) -> (Reason, String) {
+fn as_blocker(wait: Wait) -> (Reason, String) {
     (wait.reason(reconciled::TAKING_SNAPSHOT, reconciled::SNAPSHOT_FAILED), wait.message)
 }
 
 /// Why no controller may get the desired version yet.
-pub fn upgrade_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    upgrade(observed).map(as_obstacle)
+pub fn upgrade_blocker(observed: &Observed) -> Option<(Reason, String)> {
+    upgrade(observed).map(as_blocker)
 }
 
 /// Why the controllers may not be deleted yet.
-pub fn deletion_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    deletion(observed).map(as_obstacle)
+pub fn deletion_blocker(observed: &Observed) -> Option<(Reason, String)> {
+    deletion(observed).map(as_blocker)
 }
 
 /// The Snapshot that is due with a step of this reason. That of a deleted Cluster begins while its workers are still

@@ -75,7 +75,7 @@ pub fn kubeconfig(observed: &Observed, mut desired: DesiredKeys) -> DesiredKeys 
 
 /// An endpoint that does not answer may be a typing error, to which a new controller would send all pods. But a virtual
 /// address answers only once a controller has it, so that first one is created.
-pub fn obstacle(observed: &Observed, step: &Step) -> Option<(Reason, String)> {
+pub fn blocker(observed: &Observed, step: &Step) -> Option<(Reason, String)> {
     let (problem, former, new) =
         (observed.new_endpoint_problem.as_ref()?, former(observed)?, present(observed)?);
     let awaits_holder = observed.desired.as_ref().is_some_and(|it| is_virtual(&it.config, &new.host))

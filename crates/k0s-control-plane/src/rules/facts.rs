@@ -17,7 +17,7 @@ use crate::model::annotations::{
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::up_to_date::Comparison;
 use crate::rules::{
-    certificates, endpoint, hosts, in_place, last_controller, obstacles, refused, restarts, up_to_date,
+    blockers, certificates, endpoint, hosts, in_place, last_controller, refused, restarts, up_to_date,
 };
 
 /// The default of `minHealthyPeriodSeconds`, as in KubeadmControlPlane.
@@ -32,7 +32,7 @@ impl Observed {
                 || self.parts.iter().any(|part| part.deleting || !part.ours),
         });
         let compared: Vec<_> = self.machines.iter().zip(up_to_date::compare(self)).collect();
-        let is_valid = obstacles::spec_obstacle(self).is_none();
+        let is_valid = blockers::spec_blocker(self).is_none();
         let fact_of = |(machine, found): &(&OwnMachine, Comparison)| {
             self.fact_of(machine, found, self.takes_part_in_update(machine, &compared), is_valid)
         };

@@ -106,7 +106,7 @@ fn start(observed: &Observed) -> Option<Start> {
 }
 
 /// Why no Machine may be created or given up. A restore brings the keys that its data needs.
-pub fn obstacle(observed: &Observed) -> Option<(Reason, String)> {
+pub fn blocker(observed: &Observed) -> Option<(Reason, String)> {
     let next = decide(observed, None, None);
     let holds = next.holds_servers() && phase(observed) != Some(Phase::Checked);
     next.condition().filter(|_| holds).map(|it| (reconciled::REFERENCE_MISSING, it.message))

@@ -63,7 +63,7 @@ fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<Stri
             installed_too_old(observed, machines, &why).unwrap_or_else(|| format!("spec.version: {why}")),
         );
     }
-    if let Some(why) = update_checks::obstacle(observed) {
+    if let Some(why) = update_checks::blocker(observed) {
         return Some(why);
     }
     if spec.updates_in_place()

@@ -11,7 +11,7 @@ use kube::ResourceExt;
 use membership::{Cause, Facts, Members, Step};
 
 use crate::model::{Observed, annotations};
-use crate::rules::obstacles::{creation_obstacle, spec_obstacle};
+use crate::rules::blockers::{creation_blocker, spec_blocker};
 use crate::rules::{before, copy, keyring, tunnel};
 
 pub struct Repair {
@@ -66,8 +66,8 @@ impl Repair {
 
 fn finding(observed: &Observed) -> Option<(Reason, String)> {
     let of_spec = [reason::INVALID_SPEC, reconciled::CHANGE_REFUSED, reconciled::REFERENCE_MISSING];
-    let found = spec_obstacle(observed).or_else(|| creation_obstacle(observed))?;
-    let has_keys = observed.keys.available && keyring::obstacle(observed).is_none();
+    let found = spec_blocker(observed).or_else(|| creation_blocker(observed))?;
+    let has_keys = observed.keys.available && keyring::blocker(observed).is_none();
     let is_of_spec = of_spec.contains(&found.0) || before::REASONS.contains(&found.0);
     (has_keys && (is_of_spec || tunnel::refuses_spec(observed))).then_some(found)
 }

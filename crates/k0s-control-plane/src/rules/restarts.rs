@@ -77,7 +77,7 @@ pub fn purpose(observed: &Observed, name: &str) -> &'static str {
 }
 
 /// Why a restart that is wanted is not due.
-pub fn obstacle(observed: &Observed) -> Option<(Reason, String)> {
+pub fn blocker(observed: &Observed) -> Option<(Reason, String)> {
     if let Some((machine, why)) = taken_back(observed).filter(|(it, _)| node_local::is_pending(observed, it))
     {
         let message = format!(

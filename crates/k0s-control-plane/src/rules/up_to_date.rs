@@ -79,7 +79,7 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
     let spec = &observed.object.spec;
     let (hash, source) = (config_hash(&spec.k0s_config_spec), created_from(observed));
     // Until the manifest for the present spec exists, it is not known whether it will be another one.
-    let is_known = observed.desired.is_some() && tunnel::obstacle(observed).is_none();
+    let is_known = observed.desired.is_some() && tunnel::blocker(observed).is_none();
     let tunnel = tunnel::of_new_machines(observed);
     let one = |machine: &OwnMachine| {
         let has_other_tunnel = is_known && machine.annotation(TUNNEL) != tunnel.as_deref();

@@ -33,7 +33,7 @@ fn behind(observed: &Observed) -> impl Iterator<Item = (&OwnMachine, Version, &V
 }
 
 /// Why the desired version is held back, with the remedy and the override.
-pub fn obstacle(observed: &Observed) -> Option<String> {
+pub fn blocker(observed: &Observed) -> Option<String> {
     let to = &observed.desired.as_ref()?.version;
     if survey::is_overridden(&*observed.object, to) {
         return None;
@@ -66,7 +66,7 @@ fn has_unrepaired_etcd(observed: &Observed) -> bool {
 fn of_spec(observed: &Observed) -> Option<String> {
     let spec = &observed.object.spec.k0s_config_spec;
     let (_, from, to) = behind(observed).find(|(_, from, to)| k0s::needs_survey(from, to))?;
-    let why = spec.host().survey().obstacle(&from, to, false).filter(|_| k0s::is_workerish(&spec.words()))?;
+    let why = spec.host().survey().blocker(&from, to, false).filter(|_| k0s::is_workerish(&spec.words()))?;
     let field = if Feature::KubeletRefusesCadvisorFlags.arrives(&from, to) { "args" } else { "files" };
     Some(format!("spec.k0sConfigSpec.{field}: {why}"))
 }
@@ -95,7 +95,7 @@ fn of_etcd_flags(observed: &Observed) -> Option<String> {
 fn of_hosts(observed: &Observed) -> Option<String> {
     behind(observed).find_map(|(machine, from, to)| {
         let host = survey::answer(&machine.object)?.host?;
-        let why = host.obstacle(&from, to, profile_refuses_cgroup_v1(observed, machine, &host))?;
+        let why = host.blocker(&from, to, profile_refuses_cgroup_v1(observed, machine, &host))?;
         stays(observed, machine).then(|| format!("the host of Machine {}: {why}", machine.name()))
     })
 }

@@ -12,7 +12,7 @@ fn neither_a_cluster_nor_credentials_are_made_before_the_machines_are_back() {
     assert_eq!((plan.step, plan.effects.len()), ("AllControllersLost", 0));
     assert!(!plan.message.contains("delete"), "{}", plan.message);
     assert!(!plan.independent.iter().any(|it| matches!(it, Effect::Act(Action::Tunnel(_)))));
-    assert!(crate::rules::tunnel::obstacle(&observed).unwrap().ends_with("restore it"));
+    assert!(crate::rules::tunnel::blocker(&observed).unwrap().ends_with("restore it"));
 }
 
 #[test]

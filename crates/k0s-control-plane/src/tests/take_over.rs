@@ -58,7 +58,7 @@ fn t21_a_change_under_way_is_named_and_nothing_is_written() {
         assert_eq!((plan.step, plan.effects.len(), plan.independent.len()), ("NotTakenOver", 0, 0));
         assert!(plan.message.contains(text) && plan.status.is_some(), "{}", plan.message);
     };
-    names("Go is active", |it| it.take_over_obstacle = Some("Go is active".into()));
+    names("Go is active", |it| it.take_over_blocker = Some("Go is active".into()));
     names("m0 is being deleted", delete_first);
     names("m2 is not provisioned", |it| machine(it, 2).spec.provider_id = None);
     names("spec.replicas is 5", |it| edit(it, json!({"replicas": 5})));
@@ -91,9 +91,9 @@ fn with_kept_tunnel() -> Observed {
 #[test]
 fn t24_only_the_kubeconfig_of_a_kept_tunnel_is_renewed_even_while_a_change_is_refused() {
     let mut observed = with_kept_tunnel();
-    assert_eq!((tunnel::effects(&observed), tunnel::obstacle(&observed)), (vec![], None));
+    assert_eq!((tunnel::effects(&observed), tunnel::blocker(&observed)), (vec![], None));
     edit(&mut observed, json!({"k0sConfigSpec": {"tunneling": {"tunnelingNodePort": 32000}}}));
-    assert!(tunnel::obstacle(&observed).unwrap().ends_with("set it back to 31443"));
+    assert!(tunnel::blocker(&observed).unwrap().ends_with("set it back to 31443"));
     let plain = objects::desired_keys(&observed, observed.cluster.as_ref().unwrap());
     let route = tunnel::for_users(&observed, plain).unwrap().route.unwrap();
     assert_eq!(

@@ -260,7 +260,7 @@ fn a_tunnel_of_the_go_implementation_is_kept_even_when_it_is_disabled() {
         observed.tunnel.server = is_server_found.then(|| entry(&meta, true));
         observed.tunnel.secret = Some(entry(&meta, SecretFact::default()));
         assert_eq!(tunnel::effects(&observed), []);
-        assert_eq!(tunnel::obstacle(&observed).is_some(), enabled);
+        assert_eq!(tunnel::blocker(&observed).is_some(), enabled);
         assert_condition(&observed, "NotTakenOver", "Deployment cp-frps");
     }
 }

@@ -272,7 +272,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         other_finalizers,
         spec,
         errors: reconcile.errors.clone(),
-        take_over_obstacle: hosted.management.context.take_over_obstacle(),
+        take_over_blocker: hosted.management.context.take_over_blocker(),
         status: object.status.clone().unwrap_or_default(),
         requests: deleted.map_or_default(|_| requests_for(hosted, &metadata.uid)),
         pushed,

@@ -73,7 +73,7 @@ pub fn decide(observed: &Observed) -> Step {
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
         Some(hosted) if !(hosted.ours || (hosted.ownerless && has_declared)) => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,
-        Some(_) if from_go::obstacle(observed).is_some() => Step::LeaveAlone,
+        Some(_) if from_go::blocker(observed).is_some() => Step::LeaveAlone,
         _ => Step::Declare,
     }
 }

@@ -55,7 +55,7 @@ pub fn is_first_look(observed: &Observed) -> bool {
 }
 
 /// Why nothing is written. The text is empty until the controller of that Cluster has looked at it.
-pub fn obstacle(observed: &Observed) -> Option<String> {
+pub fn blocker(observed: &Observed) -> Option<String> {
     let (hosted, cluster) = observed.hosted.as_ref().zip(observed.cluster.as_ref())?;
     let reported = find(&hosted.status.conditions, reconciled::TYPE);
     if reported.is_some_and(|it| it.reason == reconciled::NOT_TAKEN_OVER)

@@ -66,7 +66,7 @@ impl Step {
                  annotation {} from Cluster {cluster}",
                 api::records::CLUSTER_ID
             ),
-            Self::LeaveAlone => super::from_go::obstacle(observed).unwrap_or_default(),
+            Self::LeaveAlone => super::from_go::blocker(observed).unwrap_or_default(),
             Self::Declare => String::new(),
         }
     }

@@ -167,7 +167,7 @@ impl Jobs {
                 let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
                 let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
                 let events = self.api::<Event>().list(&about).await?.items;
-                if let Some(failure) = outcome::obstacle(&job, &pods, &events, idle) {
+                if let Some(failure) = outcome::blocker(&job, &pods, &events, idle) {
                     self.delete(&job).await?;
                     break Err(failure);
                 }

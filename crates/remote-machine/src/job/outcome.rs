@@ -81,7 +81,7 @@ pub(super) fn report(job: &Job, pods: &[Pod]) -> Result<String, Failure> {
 }
 
 /// Why it is no use waiting for a start any longer. `events` are those of the newest pod, or else of the Job.
-pub(super) fn obstacle(job: &Job, pods: &[Pod], events: &[Event], waited: Duration) -> Option<Failure> {
+pub(super) fn blocker(job: &Job, pods: &[Pod], events: &[Event], waited: Duration) -> Option<Failure> {
     const FINAL: [&str; 7] = [
         "ImagePullBackOff",
         "ErrImageNeverPull",

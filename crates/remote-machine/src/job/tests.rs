@@ -81,7 +81,7 @@ fn r42_a_pod_that_cannot_start_is_reported_and_a_slow_one_gets_time() {
     let job = ended("Suspended");
     let why = |pods: &[Pod], reason: &str, waited| {
         let event = from_value(json!({"reason": reason, "message": "because"})).unwrap();
-        outcome::obstacle(&job, pods, &[event], waited).map(|it| it.message)
+        outcome::blocker(&job, pods, &[event], waited).map(|it| it.message)
     };
     let no_image = pod(&json!({"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}}));
     assert!(why(&[no_image], "BackOff", LOOK_AGAIN).unwrap().contains("no such image"));

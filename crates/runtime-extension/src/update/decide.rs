@@ -76,7 +76,7 @@ pub fn decide(observed: &Observed) -> Step {
         return Step::Wait(Wait::Progress);
     }
     let other_plan = observed.plan.as_ref().filter(|_| ours.is_none());
-    let wait = obstacle(node, worker.target())
+    let wait = blocker(node, worker.target())
         .or_else(|| (!is_served(observed, node)).then_some(Wait::NotServed))
         .or_else(|| observed.hold.clone())
         .or_else(|| wait_for(observed, other_plan?));
@@ -86,7 +86,7 @@ pub fn decide(observed: &Observed) -> Step {
 /// Whether another worker can be a part of the Plan for this target.
 pub fn joins(worker: &Worker, node: &WorkerFact, target: &Target) -> bool {
     worker.target() == target
-        && obstacle(node, target).is_none()
+        && blocker(node, target).is_none()
         && !is_updated(worker, node)
         && !is_left_cordoned(node)
         && !node.signal.as_ref().is_some_and(is_at_work)
@@ -134,7 +134,7 @@ fn follow(observed: &Observed, node: &WorkerFact, plan: &PlanFact) -> Option<Wai
     }
 }
 
-fn obstacle(node: &WorkerFact, target: &Target) -> Option<Wait> {
+fn blocker(node: &WorkerFact, target: &Target) -> Option<Wait> {
     if !node.ready {
         // Autopilot would wait, too, and its Plan would hold up all other updates.
         return Some(Wait::NotReady);

@@ -40,5 +40,5 @@ pub async fn hold(
     let refuses_cgroup_v1 = host.cgroup_v1
         && served.contains(&profile)
         && !workload.worker_config_accepts_cgroup_v1(&profile).await.required()?;
-    Ok(host.obstacle(&from, to, refuses_cgroup_v1).map(Wait::WouldNotStart))
+    Ok(host.blocker(&from, to, refuses_cgroup_v1).map(Wait::WouldNotStart))
 }

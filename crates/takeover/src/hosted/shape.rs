@@ -89,7 +89,7 @@ fn is_etcd(spec: &Value) -> bool {
 
 /// Why a cluster is not taken over. As text it names cause and remedy.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Obstacle {
+pub enum TakeOverBlocker {
     /// The control plane has no StatefulSet.
     Unfinished,
     /// The StatefulSet of this name is of a release that is too old, or was changed beyond recognition.
@@ -100,7 +100,7 @@ pub enum Obstacle {
     Rollout(String),
 }
 
-impl fmt::Display for Obstacle {
+impl fmt::Display for TakeOverBlocker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unfinished => f.write_str(
@@ -126,24 +126,24 @@ impl fmt::Display for Obstacle {
 }
 
 /// The first obstacle. `is_ours` tells the StatefulSets that we manage already, whose shape does not matter.
-pub fn obstacle(
+pub fn blocker(
     spec: &HostedControlPlaneSpec,
     control_plane: Option<&StatefulSetShape>,
     etcd: Option<&StatefulSetShape>,
     is_ours: impl Fn(&StatefulSetShape) -> bool,
-) -> Option<Obstacle> {
+) -> Option<TakeOverBlocker> {
     let sets = || control_plane.into_iter().chain(etcd).filter(|set| !is_ours(set));
     if let Some(set) = sets().find(|set| !set.has_go_template) {
-        return Some(Obstacle::UnknownShape(set.name.clone()));
+        return Some(TakeOverBlocker::UnknownShape(set.name.clone()));
     }
-    let Some(control_plane) = control_plane else { return Some(Obstacle::Unfinished) };
+    let Some(control_plane) = control_plane else { return Some(TakeOverBlocker::Unfinished) };
     let (found, fits) = match (etcd, control_plane.has_nats) {
         (Some(_), _) => ("etcd", spec.backend() == Backend::Members),
         (None, true) => ("nats", spec.backend() == Backend::Nats),
         (None, false) => ("kine", matches!(spec.backend(), Backend::Sqlite | Backend::DataSource)),
     };
     if !fits {
-        return Some(Obstacle::OtherStorage(found));
+        return Some(TakeOverBlocker::OtherStorage(found));
     }
-    sets().find(|set| set.is_rolling).map(|set| Obstacle::Rollout(set.name.clone()))
+    sets().find(|set| set.is_rolling).map(|set| TakeOverBlocker::Rollout(set.name.clone()))
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use self::objects::{cas, data_source, hosting_secret, kubeconfig, set_keys, start_config};
 use super::inventory::{annotation, is_deleting, list, name, namespace, owner, text};
 use super::{CAPI_CLUSTER, Code, Entry, HostingProblem, Inventory, Key};
-use crate::hosted::{self as go, KEPT, LAYOUT, Obstacle, StatefulSetShape};
+use crate::hosted::{self as go, KEPT, LAYOUT, StatefulSetShape, TakeOverBlocker};
 
 pub(super) const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
 pub(super) const GRANT: &str = "k0smotron.io/allow-use-from";
@@ -146,13 +146,15 @@ pub(super) fn entry(observed: &Inventory, cluster: &Value) -> Entry {
         return entry;
     }
     let is_ours = |set: &StatefulSetShape| hosted.sets().any(|it| name(it) == set.name && is_converted(it));
-    match go::obstacle(
+    match go::blocker(
         &hosted.spec,
         shape(&hosted.control_plane).as_ref(),
         shape(&hosted.etcd).as_ref(),
         is_ours,
     ) {
-        Some(it @ (Obstacle::Unfinished | Obstacle::Rollout(_))) => entry.quote(Code::RolloutUnderWay, [it]),
+        Some(it @ (TakeOverBlocker::Unfinished | TakeOverBlocker::Rollout(_))) => {
+            entry.quote(Code::RolloutUnderWay, [it])
+        }
         Some(other) => entry.quote(Code::UnknownShape, [other]),
         None => {
             let kept = hosted.sets().filter(|it| !is_converted(it));

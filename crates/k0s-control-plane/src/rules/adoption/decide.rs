@@ -10,7 +10,7 @@ use workload::keys::Purpose;
 
 use crate::model::adoption::{ADOPTED, REPORT};
 use crate::model::{Observed, OwnMachine, annotations};
-use crate::rules::obstacles::spec_obstacle;
+use crate::rules::blockers::spec_blocker;
 use crate::rules::{outage, refused, up_to_date};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -40,7 +40,7 @@ pub fn decide(observed: &Observed, facts: &Facts) -> Option<Step> {
     if !is_on(ADOPT) {
         return Some(Step::Begin);
     }
-    if let Some(why) = spec_obstacle(observed).map(|(_, why)| why).or_else(|| unknown_host(observed)) {
+    if let Some(why) = spec_blocker(observed).map(|(_, why)| why).or_else(|| unknown_host(observed)) {
         return Some(Step::Wait(why));
     }
     let members = known_members(observed, facts);

@@ -9,7 +9,7 @@ use workload::Reach;
 
 use crate::model::recovery::{Phase, RECORD, Run};
 use crate::model::{Observed, OwnMachine};
-use crate::rules::obstacles::{creation_obstacle, spec_obstacle};
+use crate::rules::blockers::{creation_blocker, spec_blocker};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
@@ -179,8 +179,8 @@ fn prepare(observed: &Observed) -> Option<Step> {
 
 /// Rule 4. Without Machines there is nothing to lose.
 fn commit(observed: &Observed, facts: &membership::Facts) -> Step {
-    let obstacle = spec_obstacle(observed).or_else(|| creation_obstacle(observed));
-    match obstacle.filter(|_| !observed.machines.is_empty()) {
+    let blocker = spec_blocker(observed).or_else(|| creation_blocker(observed));
+    match blocker.filter(|_| !observed.machines.is_empty()) {
         Some((_, why)) => Step::Refuse(why),
         None if facts.active().next().is_some() => Step::WaitForUser,
         None => Step::Commit,

@@ -163,7 +163,7 @@ fn disabled(observed: &Observed) -> Step<'_> {
 }
 
 /// Why a new Machine would not get the client that the spec asks for.
-pub fn obstacle(observed: &Observed) -> Option<String> {
+pub fn blocker(observed: &Observed) -> Option<String> {
     match decide(observed) {
         Step::Keep => observed.object.spec.k0s_config_spec.tunnel().and(not_taken_over(observed)),
         Step::Remove => None,

@@ -16,7 +16,7 @@ mod server;
 mod service;
 pub mod status;
 
-pub use decide::{holds_back, in_use, obstacle, of_new_machines, refuses_spec};
+pub use decide::{blocker, holds_back, in_use, of_new_machines, refuses_spec};
 pub use kubeconfigs::{for_cluster_api, for_users, rival_of, route_event};
 pub use plan::{effects, next};
 pub use status::{condition, needs_user};

@@ -64,7 +64,7 @@ pub struct Observed {
     /// When to look whether one of `errors` is gone, if that is not watched.
     pub retry: Option<Timestamp>,
     /// Why this manager takes nothing over now.
-    pub take_over_obstacle: Option<String>,
+    pub take_over_blocker: Option<String>,
     /// The status that was written last.
     pub status: HostedClusterStatus,
     /// Its Services, including those of a former type.

@@ -28,7 +28,7 @@ pub struct Routes {
     /// The `apiVersion` of TLSRoutes, if they are served.
     pub tls_route_version: Option<String>,
     /// What keeps the user's spec from being followed, although it has no error by itself.
-    pub obstacle: Option<Obstacle>,
+    pub blocker: Option<RouteBlocker>,
     /// When to look whether it is gone, if that is not watched.
     pub retry: Option<Timestamp>,
     /// Host names that no route of this cluster may have.
@@ -41,14 +41,14 @@ pub struct Routes {
 
 /// Why routes cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Obstacle {
+pub enum RouteBlocker {
     /// Another cluster has a host name.
     HostTaken(ValidationError),
     /// TLSRoutes are not served.
     GatewayApiMissing(ValidationError),
 }
 
-impl Obstacle {
+impl RouteBlocker {
     /// The reason of condition `Reconciled`, and the error.
     pub fn explained(&self) -> (Reason, &ValidationError) {
         match self {

@@ -10,7 +10,7 @@ use super::{Reader, all};
 use crate::cluster::model::attempt::Attempt;
 use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::routes::{Obstacle, Port};
+use crate::cluster::model::routes::{Port, RouteBlocker};
 use crate::cluster::rules::address::routing;
 
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
@@ -46,8 +46,8 @@ impl Reader<'_> {
         let generated =
             [names.ingress(), names.tls_route(Port::Api.name()), names.tls_route(Port::Konnectivity.name())];
         routes.objects.retain(|route| generated.contains(&route.name) && observed.metadata.controls(route));
-        routes.obstacle =
-            missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
+        routes.blocker =
+            missing.map(|why| RouteBlocker::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
         let mut hosts = observed.spec.routing().into_iter().flat_map(|routing| routing.hosts());
         let taken =
             hosts.find_map(|(path, host)| Some((path, host, hosted.other_owner(&reconcile.object, host)?)));
@@ -60,7 +60,7 @@ impl Reader<'_> {
                     "belongs to a route of Cluster {owner}; choose another host name, or delete that route"
                 )
             };
-            routes.obstacle = Some(Obstacle::HostTaken(ValidationError::new(path, host, remedy)));
+            routes.blocker = Some(RouteBlocker::HostTaken(ValidationError::new(path, host, remedy)));
         }
         Ok(())
     }

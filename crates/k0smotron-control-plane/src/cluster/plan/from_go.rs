@@ -57,11 +57,11 @@ pub fn plan(observed: &Observed) -> Option<ClusterPlan> {
 
 /// Everything that stands in the way is found before the first write (T-2).
 fn check(observed: &Observed) -> Result<Situation<'_>, String> {
-    if let Some(why) = &observed.take_over_obstacle {
+    if let Some(why) = &observed.take_over_blocker {
         return Err(why.clone());
     }
     match (Extent::of(observed), &observed.hosting) {
-        (Extent::Obstructed(obstacle), _) => return Err(obstacle.to_string()),
+        (Extent::Obstructed(blocker), _) => return Err(blocker.to_string()),
         (_, Hosting::Unusable(_, why)) => return Err(why.clone()),
         (Extent::WithoutRootOwner, _) => {
             let name = observed.names().root_owner();

@@ -1,7 +1,7 @@
 //! How far the observation of a cluster goes. `observe` stops by this answer and `plan` branches on it, so that no rule
 //! takes what was not read for absent.
 
-use takeover::hosted::Obstacle;
+use takeover::hosted::TakeOverBlocker;
 
 use super::from_go::recognition;
 use crate::cluster::model::hosting::Hosting;
@@ -10,7 +10,7 @@ use crate::cluster::model::observed::Observed;
 /// In the order in which an observation can end. The first four have only the generated objects from the caches.
 pub enum Extent {
     /// Something keeps a cluster of the Go implementation from being taken over.
-    Obstructed(Obstacle),
+    Obstructed(TakeOverBlocker),
     /// The cluster is being deleted.
     Deletion,
     /// Its objects in a hosting cluster may be those of another Cluster.
@@ -26,8 +26,8 @@ pub enum Extent {
 impl Extent {
     pub fn of(observed: &Observed) -> Self {
         let takes_over = recognition::is_due(observed);
-        if takes_over && let Some(obstacle) = recognition::obstacle(observed) {
-            Self::Obstructed(obstacle)
+        if takes_over && let Some(blocker) = recognition::blocker(observed) {
+            Self::Obstructed(blocker)
         } else if observed.deleting {
             Self::Deletion
         } else if observed.hosting != Hosting::Here && observed.metadata.root_owner.is_none() {

@@ -18,7 +18,7 @@ use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::{FollowedSpec, Observed, count};
-use crate::cluster::model::routes::Obstacle;
+use crate::cluster::model::routes::RouteBlocker;
 use crate::cluster::model::storage::ChosenClaim;
 use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::{Exposure, chosen_agent_port};
@@ -136,7 +136,7 @@ fn reason_for(observed: &Observed, errors: &[ValidationError]) -> Reason {
         error.path.starts_with("spec.patches")
             || error.path.split(',').any(|path| path.ends_with(".podTemplate"))
     };
-    match observed.routes.obstacle.as_ref().map(Obstacle::explained) {
+    match observed.routes.blocker.as_ref().map(RouteBlocker::explained) {
         Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
         _ if errors.iter().all(is_of_patch) => reconciled::INVALID_PATCH,
         _ => reconciled::INVALID_SPEC,

@@ -67,7 +67,7 @@ fn does(observed: &Observed, after_days: i64, what: &str) -> bool {
 }
 
 #[test]
-fn t2_each_obstacle_is_named_before_any_write() {
+fn t2_each_blocker_is_named_before_any_write() {
     let assert_named = |change: fn(&mut Observed), text: &str| {
         let mut observed = of_go(ETCD, 1);
         change(&mut observed);

@@ -61,6 +61,6 @@ fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules()
 
 #[test]
 fn t29_nothing_is_taken_over_beside_a_go_manager() {
-    let next = plan(&Observed { take_over_obstacle: Some("Go is active".into()), ..of_go(Some("uid-1")) });
+    let next = plan(&Observed { take_over_blocker: Some("Go is active".into()), ..of_go(Some("uid-1")) });
     assert!(effects(&next).is_empty() && next.message.ends_with("Go is active"), "{}", next.message);
 }

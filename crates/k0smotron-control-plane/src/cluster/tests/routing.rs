@@ -12,7 +12,7 @@ use super::world::{after, applied, effects, exposed, noon, running, serving, wit
 use crate::cluster::model::attempt::Attempt;
 use crate::cluster::model::facts::{Object, SecretFact};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::routes::Obstacle;
+use crate::cluster::model::routes::RouteBlocker;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::address::routing;
 
@@ -186,8 +186,8 @@ fn h40_a_cluster_that_has_lost_a_host_name_removes_it_from_its_routes() {
     observed.routes.forbidden = vec!["api.example.com".into()];
     assert_eq!(routed_hosts(&observed), ["agents.example.com"]);
     assert_eq!(plan(&observed).status.unwrap().routing.unwrap().host_names, ["agents.example.com"]);
-    observed.routes.obstacle =
-        Some(Obstacle::HostTaken(ValidationError::new("spec.ingress.apiHost", "", "taken")));
+    observed.routes.blocker =
+        Some(RouteBlocker::HostTaken(ValidationError::new("spec.ingress.apiHost", "", "taken")));
     assert_eq!(effects(&plan(&observed)), ["delete Ingress kmc-one"], "without a last valid spec");
 }
 

@@ -6,7 +6,7 @@ use e2e::topology::{ON_MACHINES, set_variable};
 use serde_json::json;
 
 use crate::machines::downloads::Downloads;
-use crate::machines::upgrades::{Obstacle, Tenant};
+use crate::machines::upgrades::{Blocker, Tenant};
 use crate::machines::{NAME, OnMachines};
 use crate::shown::clusterctl_shows_all_objects_available;
 use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, TestRun, name};
@@ -68,12 +68,10 @@ impl OnMachines<'_> {
     async fn a_held_update_is_taken_back(&self, former: &K0s, next: &K0s) -> Result<()> {
         const UNCHECKED: &str = "unsafe.topology.cluster.x-k8s.io/disable-update-version-check";
         let host = self.host_of(&self.controllers().await?[0]).await?;
-        let obstacle =
-            Obstacle::put_on(host, former, next).await?.context("this scenario needs K0S_BINARY_PREVIOUS")?;
+        let blocker =
+            Blocker::put_on(host, former, next).await?.context("this scenario needs K0S_BINARY_PREVIOUS")?;
         self.edit_topology(json!({"version": next.version})).await?;
-        self.run
-            .until_condition(CONTROL_PLANE, NAME, "Reconciled", "ChangeRefused", &[obstacle.text])
-            .await?;
+        self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "ChangeRefused", &[blocker.text]).await?;
         self.run.annotate(CAPI_CLUSTER, NAME, UNCHECKED, "true").await?;
         self.edit_topology(json!({"version": former.version})).await?;
         self.edit(json!({"version": former.version})).await?;
@@ -81,6 +79,6 @@ impl OnMachines<'_> {
         self.until_all_run(former).await?;
         self.until_available(1).await?;
         self.log("an update that was held back is taken back");
-        obstacle.remove().await
+        blocker.remove().await
     }
 }

@@ -10,13 +10,13 @@ const DROP_IN: &str = "/etc/k0s/containerd.d/gpu.toml";
 const WAIVER: &str = "--ignore-pre-flight-checks";
 
 /// What a user would have on a host. Test hosts need the waiver, so their units lose it while k0s runs.
-pub struct Obstacle<'a> {
+pub struct Blocker<'a> {
     host: &'a Machine,
     /// What the hold must name.
     pub text: &'static str,
 }
 
-impl<'a> Obstacle<'a> {
+impl<'a> Blocker<'a> {
     /// `None` if nothing can stand in the way of this update on this host.
     pub async fn put_on(host: &'a Machine, from: &K0s, to: &K0s) -> Result<Option<Self>> {
         let (from, to): (Version, Version) = (from.version.parse()?, to.version.parse()?);

@@ -22,7 +22,7 @@ use crate::support::{MACHINE, answer, name, workload_client};
 use crate::template::pods_logs_exec_and_services_work_through_the_hosted_control_plane as application_works;
 
 pub use endpoint::a_rollout_ends_although_the_endpoint_stays_with_a_leaving_controller;
-pub use holds::Obstacle;
+pub use holds::Blocker;
 pub use notations::every_kubelet_runs_whatever_k0s_its_host_gets;
 pub use template::the_default_template_goes_through_each_minor_version;
 

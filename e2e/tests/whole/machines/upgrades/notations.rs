@@ -6,7 +6,7 @@ use e2e::k0s::K0s;
 use e2e::topology::kubernetes;
 use serde_json::{Value, json};
 
-use super::holds::Obstacle;
+use super::holds::Blocker;
 use crate::machines::downloads::{Downloads, INSTALL_DIR};
 use crate::machines::{NAME, OnMachines};
 use crate::support::{
@@ -111,18 +111,18 @@ impl OnMachines<'_> {
     }
 
     async fn is_updated_in_place_after_a_hold(&self, machine: &Value, next: &K0s) -> Result<()> {
-        let obstacle = Obstacle::put_on(self.host_of(machine).await?, &self.run.bed.k0s, next).await?;
+        let blocker = Blocker::put_on(self.host_of(machine).await?, &self.run.bed.k0s, next).await?;
         let patch = json!({"spec": {"template": {"spec": {"version": kubernetes(next)}}}});
         self.run.patch(MACHINE_DEPLOYMENT, &format!("{NAME}-in-place"), patch).await?;
-        if let Some(obstacle) = obstacle {
-            let parts = [obstacle.text, api::records::ALLOW_UNSAFE_UPDATE];
+        if let Some(blocker) = blocker {
+            let parts = [blocker.text, api::records::ALLOW_UNSAFE_UPDATE];
             self.log(
                 &self
                     .run
                     .until_condition(MACHINE, name(machine), "Updating", "InPlaceUpdating", &parts)
                     .await?,
             );
-            obstacle.remove().await?;
+            blocker.remove().await?;
         }
         let updated = self.until_kubelet("in-place", kubernetes(next)).await?;
         ensure!(name(&updated) == name(machine), "the Machine was replaced");

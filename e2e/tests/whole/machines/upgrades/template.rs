@@ -6,7 +6,7 @@ use e2e::topology;
 use serde_json::json;
 
 use super::Tenant;
-use super::holds::Obstacle;
+use super::holds::Blocker;
 use crate::machines::downloads::Downloads;
 use crate::machines::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, MACHINE_DEPLOYMENT, TestRun};
@@ -62,18 +62,18 @@ fn written(k0s: &K0s) -> String {
 impl OnMachines<'_> {
     async fn gets_both_versions(&self, former: &K0s, next: &K0s) -> Result<()> {
         let last = self.controllers().await?.swap_remove(2);
-        let obstacle = Obstacle::put_on(self.host_of(&last).await?, former, next).await?;
+        let blocker = Blocker::put_on(self.host_of(&last).await?, former, next).await?;
         let version = json!({"version": written(next)});
         self.edit(version.clone()).await?;
-        if let Some(obstacle) = obstacle {
-            let parts = [obstacle.text, api::records::ALLOW_UNSAFE_UPDATE];
+        if let Some(blocker) = blocker {
+            let parts = [blocker.text, api::records::ALLOW_UNSAFE_UPDATE];
             self.log(
                 &self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "ChangeRefused", &parts).await?,
             );
             for machine in self.controllers().await? {
                 self.ensure_runs(&machine, former).await?;
             }
-            obstacle.remove().await?;
+            blocker.remove().await?;
         }
         self.until_all_run(next).await?;
         self.until_controllers(3).await?;

@@ -1,6 +1,6 @@
 //! Which clusters are still to be taken over (T-1 to T-4).
 
-use takeover::hosted::{self, Obstacle, Record, StatefulSetShape, TAKEN_OVER};
+use takeover::hosted::{self, Record, StatefulSetShape, TAKEN_OVER, TakeOverBlocker};
 
 use super::go_template;
 use crate::cluster::model::facts::{Object, StatefulSetFact};
@@ -38,7 +38,7 @@ pub fn is_due(observed: &Observed) -> bool {
 }
 
 /// What their shape or state has against the take-over.
-pub fn obstacle(observed: &Observed) -> Option<Obstacle> {
+pub fn blocker(observed: &Observed) -> Option<TakeOverBlocker> {
     let [control_plane, etcd] = own_sets(observed).map(|set| {
         let Object { name, fact, .. } = set?;
         Some(
@@ -49,7 +49,7 @@ pub fn obstacle(observed: &Observed) -> Option<Obstacle> {
         )
     });
     let is_ours = |set: &StatefulSetShape| unclaimed(observed).all(|it| it.name != set.name);
-    hosted::obstacle(&observed.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
+    hosted::blocker(&observed.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
 }
 
 /// The StatefulSets of the control plane and of etcd, unless a cluster of another name controls them.

@@ -42,7 +42,7 @@ pub fn errors(observed: &Observed) -> Vec<ValidationError> {
     errors.extend(
         observed.spec.ignored_data_source().filter(|_| observed.is_new() && observed.sets().next().is_none()),
     );
-    errors.extend(observed.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
+    errors.extend(observed.routes.blocker.as_ref().map(|blocker| blocker.explained().1.clone()));
     errors
 }
 

@@ -9,7 +9,7 @@ use crate::model::{Observed, Template};
 use crate::rules::{before, endpoint, keyring, refused, tunnel};
 
 /// Why the number of replicas is not followed.
-pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+pub fn spec_blocker(observed: &Observed) -> Option<(Reason, String)> {
     if !observed.errors.is_empty() {
         return Some((reason::INVALID_SPEC, ValidationError::join(&observed.errors)));
     }
@@ -34,17 +34,17 @@ pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
 }
 
 /// Why a new Machine could not work.
-pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+pub fn creation_blocker(observed: &Observed) -> Option<(Reason, String)> {
     if !observed.keys.available {
         return Some((
             reconciled::WAITING_FOR_CERTIFICATES,
             observed.keys.problem.clone().unwrap_or_default(),
         ));
     }
-    if let Some(obstacle) = keyring::obstacle(observed) {
-        return Some(obstacle);
+    if let Some(blocker) = keyring::blocker(observed) {
+        return Some(blocker);
     }
-    if let Some(why) = tunnel::obstacle(observed) {
+    if let Some(why) = tunnel::blocker(observed) {
         return Some((reconciled::WAITING_FOR_TUNNEL, why));
     }
     if let Some(change) =
@@ -68,13 +68,13 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
         return Some((reason::INVALID_SPEC, error.to_string()));
     }
     // The topology keeps the version of a control plane that has no Machine, because that reports none.
-    topology_obstacle(observed)
+    topology_blocker(observed)
         .filter(|_| !observed.machines.is_empty())
-        .or_else(|| before::upgrade_obstacle(observed))
+        .or_else(|| before::upgrade_blocker(observed))
 }
 
 /// What is built or installed now would be outdated as soon as the topology sets its version.
-pub fn topology_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+pub fn topology_blocker(observed: &Observed) -> Option<(Reason, String)> {
     let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.desired_version());
     let topology = cluster.topology_version()?;
     let on_the_way = cluster.annotations().get(ANNOTATION_UPGRADE_STEP).map(String::as_str);
