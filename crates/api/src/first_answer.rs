@@ -12,7 +12,7 @@ use kube::ResourceExt as _;
 use crate::records::CLUSTER_ID;
 
 /// Enough to pull the image and start. The manager may never reach an API that others can reach.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(2);
+const GRACE_PERIOD: SignedDuration = SignedDuration::from_mins(2);
 
 /// How much longer the infrastructure of this Cluster waits for the API's first answer; `None` if it does not.
 pub fn awaited(cluster: &Cluster, now: Timestamp) -> Option<Duration> {
@@ -20,7 +20,7 @@ pub fn awaited(cluster: &Cluster, now: Timestamp) -> Option<Duration> {
     if !is_hosted || cluster.annotations().contains_key(CLUSTER_ID) || cluster.infrastructure_provisioned() {
         return None;
     }
-    let left = PATIENCE.checked_sub(now.duration_since(cluster.creation_timestamp()?.0))?;
+    let left = GRACE_PERIOD.checked_sub(now.duration_since(cluster.creation_timestamp()?.0))?;
     Duration::try_from(left).ok().filter(|left| !left.is_zero())
 }
 

@@ -22,7 +22,7 @@ use crate::output;
 
 /// An address that does not answer within this time counts as unreachable from here. kube-proxy learns of a new pod up to
 /// a second after it is Ready.
-pub const PATIENCE: Duration = Duration::from_secs(2);
+pub const TIMEOUT: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
 /// The command `kubeconfig` without `--for`.
@@ -110,7 +110,7 @@ pub async fn direct(kubeconfig: &Kubeconfig, hosted: &Value) -> Option<Kubeconfi
         at(kubeconfig, &std::net::SocketAddr::new(host, port).to_string()).ok()
     });
     let attempts = [kubeconfig.clone()].into_iter().chain(by_address).map(|it| Box::pin(when_it_answers(it)));
-    Some(tokio::time::timeout(PATIENCE, select_ok(attempts)).await.ok()?.ok()?.0)
+    Some(tokio::time::timeout(TIMEOUT, select_ok(attempts)).await.ok()?.ok()?.0)
 }
 
 pub fn client(kubeconfig: &Kubeconfig) -> Result<kube::Client> {

@@ -11,10 +11,10 @@ use crate::update;
 
 /// A rollout waits this long for an outdated controller that is dead. It may only be rebooting or cut off, but it may
 /// also have died of the spec that the user is now correcting.
-pub const PATIENCE_WITH_DEAD: SignedDuration = SignedDuration::from_mins(5);
+pub const GRACE_PERIOD_OF_DEAD: SignedDuration = SignedDuration::from_mins(5);
 /// If Machines are deleted first, the replacement waits this long for the deletion. The host may have been lost
 /// meanwhile, and the cluster must not stay short of a controller for that.
-pub const PATIENCE_WITH_DELETION: SignedDuration = SignedDuration::from_mins(30);
+pub const DELETION_TIMEOUT: SignedDuration = SignedDuration::from_mins(30);
 
 /// Whether a Machine is outdated, and the number of Machines needs no other correction first.
 pub fn is_due(facts: &Facts, replicas: usize) -> bool {
@@ -42,7 +42,7 @@ pub fn next(members: &Members, replicas: usize) -> Result<Step, Cause> {
     let is_given_up = |one: &Controller| match one.role {
         Role::Former => one.machine.outdated || has_replacement,
         Role::Joiner => one.machine.outdated,
-        Role::Voter => one.machine.outdated && one.machine.is_unhealthy_for(PATIENCE_WITH_DEAD, facts.now),
+        Role::Voter => one.machine.outdated && one.machine.is_unhealthy_for(GRACE_PERIOD_OF_DEAD, facts.now),
     };
     if let Some(one) = useless(members, is_given_up) {
         return Ok(if has_replacement { Step::Delete(one.name()) } else { Step::Replace(one.name()) });
@@ -93,7 +93,7 @@ fn is_idle(facts: &Facts, first: &MachineFact) -> bool {
 pub fn has_room(facts: &Facts, replicas: usize) -> Result<(), Cause> {
     let is_retiring = |machine: &&MachineFact| {
         let is_recent =
-            machine.deletion.is_some_and(|it| facts.now.duration_since(it.since) < PATIENCE_WITH_DELETION);
+            machine.deletion.is_some_and(|it| facts.now.duration_since(it.since) < DELETION_TIMEOUT);
         is_recent && machine.outdated && !machine.hook && machine.unhealthy_since.is_none()
     };
     let mut retiring = facts.machines.iter().filter(is_retiring);

@@ -24,7 +24,7 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
         Ordering::Greater if let Some(hold) = hold_with_replacement(members.facts, replicas) => {
             let is_given_up = |one: &Controller| {
                 !one.machine.arrived_outdated
-                    && one.machine.is_unhealthy_for(rollout::PATIENCE_WITH_DEAD, members.facts.now)
+                    && one.machine.is_unhealthy_for(rollout::GRACE_PERIOD_OF_DEAD, members.facts.now)
             };
             let dead = useless(members, is_given_up);
             dead.map(|one| Step::Delete(one.name())).ok_or_else(|| hold.clone())

@@ -16,10 +16,10 @@ pub fn deadlines(facts: &Facts) -> Vec<Timestamp> {
             Record::None | Record::Left => None,
         };
         let of_deletion =
-            machine.deletion.and_then(|it| it.since.checked_add(rollout::PATIENCE_WITH_DELETION).ok());
+            machine.deletion.and_then(|it| it.since.checked_add(rollout::DELETION_TIMEOUT).ok());
         all.extend([of_join, of_deletion, machine.may_join_until(), repair::next_retry(facts, machine)]);
         let waits =
-            [Some(repair::HOST_GONE_AFTER), Some(rollout::PATIENCE_WITH_DEAD), facts.limits.lost_after];
+            [Some(repair::HOST_GONE_AFTER), Some(rollout::GRACE_PERIOD_OF_DEAD), facts.limits.lost_after];
         all.extend(waits.map(|wait| machine.unhealthy_since?.checked_add(wait?).ok()));
     }
     let signals =

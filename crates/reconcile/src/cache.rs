@@ -206,11 +206,11 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     /// Waits at most so long for the first list, for a cache that its controller has not waited for.
-    pub async fn filled(&self, patience: Duration) -> Result<(), Missing> {
+    pub async fn filled(&self, timeout: Duration) -> Result<(), Missing> {
         let mut listed = self.listed();
         if *listed.borrow() != Listed::Yes {
             let filled = async { listed.wait_for(|listed| *listed == Listed::Yes).await.is_ok() };
-            let _ = without_permit(tokio::time::timeout(patience, filled)).await;
+            let _ = without_permit(tokio::time::timeout(timeout, filled)).await;
         }
         Missing::unless_listed(self).map_or(Ok(()), Err)
     }

@@ -27,7 +27,7 @@ pub(crate) enum What {
 
 /// The longest time for which a reconcile waits for that. A watch that is further behind has failed and will be started
 /// again. The reconcile then works with an outdated cache, but fixed names and guards keep it from doing harm.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Expected {
     async fn met(&self) {
@@ -50,6 +50,6 @@ pub(crate) async fn shown(all: Vec<Expected>) {
     };
     tokio::select! {
         () = shown => {}
-        () = clock::sleep(PATIENCE) => tracing::warn!("a watch is more than {PATIENCE:?} behind our own writes"),
+        () = clock::sleep(TIMEOUT) => tracing::warn!("a watch is more than {TIMEOUT:?} behind our own writes"),
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crate::effect::{Event, PublishWhen};
 
 /// Longer than an election, a restart or the clean-up of a host, and short enough to report a fault within two minutes.
-const PATIENCE: Duration = Duration::from_mins(1);
+const GRACE_PERIOD: Duration = Duration::from_mins(1);
 
 /// The reasons of such warnings in the last plan, each with the time at which it is due, or `None` once it is published.
 #[derive(Default)]
@@ -18,7 +18,7 @@ impl Lasting {
         let mut due = Vec::new();
         for event in events.iter().filter(|event| event.publish == PublishWhen::Lasted) {
             let known = former.iter().find(|(reason, _)| *reason == event.reason);
-            let mut at = known.map_or(Some(now + PATIENCE), |(_, at)| *at);
+            let mut at = known.map_or(Some(now + GRACE_PERIOD), |(_, at)| *at);
             due.extend(at.take_if(|at| *at <= now).map(|_| event));
             self.0.push((event.reason.clone(), at));
         }

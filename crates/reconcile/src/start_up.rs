@@ -15,7 +15,7 @@ use crate::entry::Key;
 use crate::events::reference;
 
 /// Even thousands of objects are usually listed within this time.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// How often the cause is logged again. New objects get an event then, too.
 const AGAIN: Duration = Duration::from_mins(1);
 
@@ -36,7 +36,7 @@ impl<'a> StartUp<'a> {
     /// Waits until all caches are filled, and returns `None` then. If that takes long, it returns what is missing, which
     /// the log and a metric tell from then on.
     pub async fn missing(&mut self) -> Option<String> {
-        let wait = if self.missing.is_empty() { PATIENCE } else { AGAIN };
+        let wait = if self.missing.is_empty() { TIMEOUT } else { AGAIN };
         let filled = tokio::select! {
             () = self.context.synced() => true,
             () = clock::sleep(wait) => false,

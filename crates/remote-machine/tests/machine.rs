@@ -14,7 +14,7 @@ use remote_machine::host::{Access, CleanUp, CleanedUp, Job, Leave, clean_up, pro
 use remote_machine::owner::Owner;
 use remote_machine::ssh::{Target, Trust, UserKey, pins};
 use testbed::machine::{Machine, MachineFile, MachineOptions, Mount, Network};
-use testbed::wait::Patience;
+use testbed::wait::Polling;
 
 /// As much of k0s as leaves a systemd unit, a process and data.
 const K0S: &str = r#"#!/bin/sh
@@ -112,7 +112,7 @@ impl Bed {
     /// Waits until a command succeeds on the host.
     async fn until(&self, command: &str) {
         let succeeds = || async { Ok(self.machine.exec(command).await.is_ok()) };
-        Patience::of(Duration::from_mins(1)).until(command, succeeds).await.unwrap();
+        Polling::of(Duration::from_mins(1)).until(command, succeeds).await.unwrap();
     }
 
     fn access(&self, user: &str) -> Access {

@@ -34,7 +34,7 @@ const RETRIES: [i64; 3] = [1, 2, 10];
 /// A deletion that waits only by default goes on after so many failures. Retention keeps as many.
 const ATTEMPTS: usize = 3;
 /// It also goes on when the attempts have taken this long, as one does whose database does not run.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(10);
+const TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 /// If a name is taken, the next minute has another one.
 const AGAIN: SignedDuration = SignedDuration::from_secs(20);
 
@@ -200,7 +200,7 @@ impl Gate<'_> {
         let is_over = end.map_or_else(
             || {
                 failed.len() >= ATTEMPTS
-                    || failed.last().is_some_and(|it| self.now.duration_since(it.time()) >= PATIENCE)
+                    || failed.last().is_some_and(|it| self.now.duration_since(it.time()) >= TIMEOUT)
             },
             |end| end <= self.now,
         );

@@ -11,7 +11,7 @@ use reconcile::{clock, for_users};
 use snapshot_format::{Hidden, NoSession, Session};
 
 /// The time for all attempts. An STS may have to fetch the keys of the issuer first.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// AWS asks its clients to repeat a request that has failed on its side.
 const PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(2)];
 /// A session has a few KiB.
@@ -50,8 +50,8 @@ impl Sts {
             }
             self.attempt(form).await
         };
-        let late = |_| Err(NoSession { detail: format!("no answer within {PATIENCE:?}"), may_pass: true });
-        tokio::time::timeout(PATIENCE, attempts).await.unwrap_or_else(late)
+        let late = |_| Err(NoSession { detail: format!("no answer within {TIMEOUT:?}"), may_pass: true });
+        tokio::time::timeout(TIMEOUT, attempts).await.unwrap_or_else(late)
     }
 
     async fn attempt(&self, form: &Hidden) -> Result<Session, NoSession> {

@@ -141,8 +141,8 @@ impl Verdicts {
         self.end(|_, _, _| true);
         loop {
             // A dead connection would never end.
-            let patience = Duration::from_secs(SECONDS.into()) * 2;
-            tokio::time::timeout(patience, Box::pin(self.watch(api, &mut version))).await??;
+            let timeout = Duration::from_secs(SECONDS.into()) * 2;
+            tokio::time::timeout(timeout, Box::pin(self.watch(api, &mut version))).await??;
             self.end(|_, asked, verdict| {
                 matches!(verdict, None | Some(Verdict::NoSession(_)))
                     || asked.expires.is_some_and(|at| at <= clock::now())

@@ -216,7 +216,7 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
         Some(Err(failure)) => return Outcome::Failed(failure),
         None => {}
     }
-    let (since, patience, cause, message) = match (job.ended, pod) {
+    let (since, timeout, cause, message) = match (job.ended, pod) {
         (Some(ended), _) => (
             ended,
             TIME_TO_REPORT,
@@ -247,7 +247,7 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
         }
         (None, _) => return Outcome::Running { message: format!("Job {name} is running"), look_again: None },
     };
-    match since.checked_add(patience) {
+    match since.checked_add(timeout) {
         Ok(limit) if now < limit => Outcome::Running { message, look_again: Some(limit) },
         _ => Outcome::Failed(Failure::new(cause, message)),
     }

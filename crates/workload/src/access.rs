@@ -13,7 +13,7 @@ use crate::proxy::{self, Stream};
 use crate::{Handshake, Way, connect, handshake, kubeconfig};
 
 /// The time limit for resolving a name.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Ten large Nodes fit into this.
 const LARGEST_ANSWER: usize = 512 << 10;
 /// The metadata services of AWS and Alibaba Cloud whose addresses are not link-local.
@@ -64,7 +64,7 @@ impl Access {
             };
             handshake(host, port, ca.iter().map(block).collect::<String>().as_bytes()).await
         } else {
-            let Ok(Ok(found)) = tokio::time::timeout(PATIENCE, lookup_host((host, port))).await else {
+            let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, lookup_host((host, port))).await else {
                 return Some(Handshake::Unreachable);
             };
             // The addresses that were checked are dialled, because a second lookup could give others.

@@ -10,7 +10,7 @@ use kube::{Api, Client};
 use reconcile::{FieldManager, Key, clock, without_permit};
 use serde_json::{Value, json};
 
-use crate::connect::PATIENCE;
+use crate::connect::TIMEOUT;
 use crate::messages::{chain, refusal};
 use crate::node_set::NodeSet;
 use crate::nodes::NodeFact;
@@ -19,7 +19,7 @@ use crate::tokens::KUBE_SYSTEM;
 
 /// Time limit for a request if it is not known whether the workload cluster answers. Other reconciles go on meanwhile,
 /// but further changes of the same object have to wait.
-const FIRST_PATIENCE: Duration = Duration::from_secs(2);
+const FIRST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a workload cluster is not asked after a failure. The first time is doubled after each further failure, up
 /// to the second.
@@ -101,7 +101,7 @@ impl WorkloadCluster {
     }
 
     /// Whether there is no other clone, and nothing has to be remembered: neither a failure, nor that it answers although
-    /// it is slow. A new client would give it only [`FIRST_PATIENCE`] again.
+    /// it is slow. A new client would give it only [`FIRST_TIMEOUT`] again.
     pub(crate) fn is_idle(&self) -> bool {
         let state = self.state();
         Arc::strong_count(&self.0) == 1 && !state.was_slow && !matches!(state.health, Health::Fails(_))
@@ -135,15 +135,15 @@ impl WorkloadCluster {
     where
         A: Future<Output = kube::Result<T>>,
     {
-        match self.patience() {
-            Ok(patience) => self.ask_for(patience, what, request(self.client())).await,
+        match self.timeout() {
+            Ok(timeout) => self.ask_for(timeout, what, request(self.client())).await,
             Err(why) => Reach::No(why),
         }
     }
 
     async fn ask_for<T>(
         &self,
-        patience: Duration,
+        timeout: Duration,
         what: &str,
         request: impl Future<Output = kube::Result<T>>,
     ) -> Reach<T> {
@@ -152,7 +152,7 @@ impl WorkloadCluster {
         let answer = Box::pin(async {
             tokio::select! {
                 answer = request => Some(answer),
-                () = clock::sleep(patience) => None,
+                () = clock::sleep(timeout) => None,
             }
         });
         match without_permit(answer).await {
@@ -166,21 +166,21 @@ impl WorkloadCluster {
             }
             Some(Err(error)) => {
                 let why = format!("cannot {what} of cluster {cluster}: {}", chain(&error));
-                self.failed(why, began.elapsed() >= FIRST_PATIENCE)
+                self.failed(why, began.elapsed() >= FIRST_TIMEOUT)
             }
             None => {
-                let seconds = patience.as_secs();
+                let seconds = timeout.as_secs();
                 self.failed(format!("cannot {what} of cluster {cluster}: no answer within {seconds} s"), true)
             }
         }
     }
 
     /// The time limit for a request, or why none is sent now. This counts as a use of the connection.
-    fn patience(&self) -> Result<Duration, String> {
+    fn timeout(&self) -> Result<Duration, String> {
         let mut state = self.state();
         state.used = clock::instant();
         match &mut state.health {
-            Health::Answers => Ok(PATIENCE),
+            Health::Answers => Ok(TIMEOUT),
             Health::Fails(failing) if failing.paused_until > clock::instant() => Err(failing.why.clone()),
             Health::Fails(failing) if failing.slow => {
                 if !std::mem::replace(&mut failing.probed, true) {
@@ -188,14 +188,14 @@ impl WorkloadCluster {
                 }
                 Err(failing.why.clone())
             }
-            Health::Unknown | Health::Fails(_) => Ok(FIRST_PATIENCE),
+            Health::Unknown | Health::Fails(_) => Ok(FIRST_TIMEOUT),
         }
     }
 
     /// Finds out whether it answers.
     async fn probe(self) {
         let namespaces = Api::<Namespace>::all(self.client());
-        self.ask_for(PATIENCE, "read namespace kube-system", namespaces.get_metadata(KUBE_SYSTEM)).await;
+        self.ask_for(TIMEOUT, "read namespace kube-system", namespaces.get_metadata(KUBE_SYSTEM)).await;
     }
 
     fn failed<T>(&self, why: String, slow: bool) -> Reach<T> {

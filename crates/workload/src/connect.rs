@@ -10,7 +10,7 @@ use crate::kubeconfig::{self, KubeconfigError};
 use crate::way::Way;
 
 /// Time limit for a request, including the connection (H-62).
-pub(crate) const PATIENCE: Duration = Duration::from_secs(10);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A name in the certificate of every Kubernetes API server. The name of the Service may be missing there, because it
 /// changes with the type of the Service, while a pod keeps the certificate with which it has started. This is safe,
@@ -56,7 +56,7 @@ pub(crate) fn bounded(
     (silence, largest): (Duration, usize),
     fence: &Fence,
 ) -> Result<Client, KubeconfigError> {
-    config.connect_timeout = Some(PATIENCE);
+    config.connect_timeout = Some(TIMEOUT);
     config.read_timeout = Some(silence);
     config.reset_reader_on_write = true;
     let builder = reconcile::connection::builder(config);

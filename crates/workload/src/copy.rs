@@ -19,7 +19,7 @@ const OFF: &str = "k0smotron-copy";
 /// Annotation of a token Secret: when the token of the original was removed from it.
 const EMPTIED: &str = "k0smotron.io/token-removed-at";
 /// The controller manager is the leader by then, unless it is disabled.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+const GRACE_PERIOD: SignedDuration = SignedDuration::from_mins(1);
 const PAGE: u32 = 100;
 const AT_ONCE: usize = 8;
 /// The API server adds its CAs to this ConfigMap, and never takes one out.
@@ -81,7 +81,7 @@ impl WorkloadCluster {
         // The controller manager gives up on a Secret that a webhook refuses, so the webhooks wait for it.
         let is_awaited = |it: &DynamicObject| {
             emptied(it)
-                .is_none_or(|at| it.data["data"]["token"].is_null() && now.duration_since(at) < PATIENCE)
+                .is_none_or(|at| it.data["data"]["token"].is_null() && now.duration_since(at) < GRACE_PERIOD)
         };
         if !tokens.iter().any(is_awaited) {
             return self.switch_admission(true).await.map(|()| true);

@@ -18,7 +18,7 @@ use tokio_rustls::TlsConnector;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 /// The time limit for the connection, and again for the handshake.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// The subject of a foreign certificate goes into a condition.
 const LONGEST_SUBJECT: usize = 128;
 
@@ -56,11 +56,11 @@ pub(crate) async fn over(
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(algorithms)))
         .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).with_context(|| format!("host name {host}"))?;
-    let Ok(Ok(stream)) = without_permit(timeout(PATIENCE, connect)).await else {
+    let Ok(Ok(stream)) = without_permit(timeout(TIMEOUT, connect)).await else {
         return Ok(Handshake::Unreachable);
     };
     let connect = Box::pin(TlsConnector::from(Arc::new(config)).connect(name, stream));
-    let Ok(Ok(stream)) = without_permit(timeout(PATIENCE, connect)).await else {
+    let Ok(Ok(stream)) = without_permit(timeout(TIMEOUT, connect)).await else {
         return Ok(Handshake::Broken);
     };
     let Some([leaf, intermediates @ ..]) = stream.get_ref().1.peer_certificates() else {

@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tower::BoxError;
 
 use crate::answers::LARGEST_ANSWER;
-use crate::connect::{self, PATIENCE, SILENCE};
+use crate::connect::{self, SILENCE, TIMEOUT};
 use crate::kubeconfig::{self, KubeconfigError};
 use crate::messages;
 
@@ -64,7 +64,7 @@ impl HostingAccess {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
             None => Api::all(self.client.clone()),
         };
-        match timeout(PATIENCE, secrets.list_metadata(&ListParams::default().limit(1))).await {
+        match timeout(TIMEOUT, secrets.list_metadata(&ListParams::default().limit(1))).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(kube::Error::Api(status))) if status.code == 403 => {
                 Err(ProbeFailure::Forbidden(messages::refusal(&status)))
@@ -73,7 +73,7 @@ impl HostingAccess {
                 Err(ProbeFailure::Unreachable("the server is not a Kubernetes API".to_owned()))
             }
             Ok(Err(error)) => Err(ProbeFailure::Unreachable(messages::chain(&error))),
-            Err(_) => Err(ProbeFailure::Unreachable(format!("no answer within {PATIENCE:?}"))),
+            Err(_) => Err(ProbeFailure::Unreachable(format!("no answer within {TIMEOUT:?}"))),
         }
     }
 
@@ -106,7 +106,7 @@ impl HostingAccess {
 
 async fn send_in_time(client: &Client, request: Request<Body>) -> Result<Response<Body>, BoxError> {
     if request.uri().query().is_some_and(|query| query.contains("watch=")) {
-        return Ok(timeout(PATIENCE, client.send(request)).await??);
+        return Ok(timeout(TIMEOUT, client.send(request)).await??);
     }
     let whole = async {
         let (head, body) = client.send(request).await?.into_parts();

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::kubeconfig;
 
 /// Many load balancers drop packets for the join port, and each join waits this long to find that out.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The first of these URLs that answers with a certificate of this CA (PEM) that is valid for its host. A joining
 /// controller checks the same. They are asked at the same time, and get no credentials.
@@ -41,6 +41,6 @@ async fn ask(server: &str, ca: &[u8]) -> Option<String> {
     let config = kubeconfig::config(anonymous.to_string().as_bytes()).await.ok()?;
     let client = reconcile::connection::builder(crate::proxy::routed(config)).ok()?.build();
     let request = http::Request::get("/v1beta1/ca").body(Body::empty()).ok()?;
-    tokio::time::timeout(PATIENCE, client.send(request)).await.ok()?.ok()?;
+    tokio::time::timeout(TIMEOUT, client.send(request)).await.ok()?.ok()?;
     Some(server.to_owned())
 }

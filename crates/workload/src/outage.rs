@@ -12,7 +12,7 @@ use crate::WorkloadCluster;
 use crate::peers::PEER_PORT;
 
 /// The API server gives its own check of etcd two seconds.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl WorkloadCluster {
     /// Whether an API server answers, and says that it cannot use its etcd. This is asked even during the pause after a
@@ -23,7 +23,7 @@ impl WorkloadCluster {
             self.client().send(request).await.ok()?.into_body().collect_bytes().await.ok()
         };
         let checks =
-            without_permit(Box::pin(timeout(PATIENCE, checks))).await.ok().flatten().unwrap_or_default();
+            without_permit(Box::pin(timeout(TIMEOUT, checks))).await.ok().flatten().unwrap_or_default();
         String::from_utf8_lossy(&checks).lines().any(|check| check.starts_with("[-]etcd"))
     }
 }
@@ -31,7 +31,7 @@ impl WorkloadCluster {
 /// For each host, whether its etcd accepts a connection. Nothing is sent.
 pub async fn etcd_listens(hosts: &[IpAddr]) -> Vec<bool> {
     let each = hosts.iter().map(async |host| {
-        matches!(timeout(PATIENCE, TcpStream::connect(SocketAddr::new(*host, PEER_PORT))).await, Ok(Ok(_)))
+        matches!(timeout(TIMEOUT, TcpStream::connect(SocketAddr::new(*host, PEER_PORT))).await, Ok(Ok(_)))
     });
     without_permit(futures::future::join_all(each)).await
 }

@@ -15,7 +15,7 @@ use crate::{kubeconfig, one_line};
 /// The port at which members of etcd reach each other.
 pub(crate) const PEER_PORT: u16 = 2380;
 /// Firewalls often drop packets for that port.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// A member takes about 200 bytes.
 const LARGEST_LIST: usize = 16 << 10;
 
@@ -34,9 +34,7 @@ struct Member {
 /// credentials that it could use elsewhere.
 pub async fn etcd_peers(hosts: &[IpAddr], ca: &Ca, now: Timestamp) -> Vec<Option<Vec<PeerFact>>> {
     let each = hosts.iter().map(async |host| {
-        tokio::time::timeout(PATIENCE, Box::pin(ask(SocketAddr::new(*host, PEER_PORT), ca, now)))
-            .await
-            .ok()?
+        tokio::time::timeout(TIMEOUT, Box::pin(ask(SocketAddr::new(*host, PEER_PORT), ca, now))).await.ok()?
     });
     reconcile::without_permit(futures::future::join_all(each)).await
 }

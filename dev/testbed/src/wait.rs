@@ -6,14 +6,14 @@ use anyhow::{Context, Result, ensure};
 
 /// How long a test waits, and how often it looks.
 #[derive(Clone, Copy, Debug)]
-pub struct Patience {
+pub struct Polling {
     /// When the wait fails.
     pub limit: Duration,
     /// The pause between two looks.
     pub interval: Duration,
 }
 
-impl Patience {
+impl Polling {
     /// Five looks a second, up to this limit.
     pub const fn of(limit: Duration) -> Self {
         Self { limit, interval: Duration::from_millis(200) }
@@ -40,11 +40,11 @@ impl Patience {
 
 /// Waits up to a minute until `look` finds something, and returns it.
 pub async fn until<T>(mut look: impl AsyncFnMut() -> Result<Option<T>>) -> Result<T> {
-    let (patience, began) = (Patience::of(Duration::from_mins(1)), Instant::now());
+    let (timeout, began) = (Polling::of(Duration::from_mins(1)), Instant::now());
     loop {
         if let Some(found) = look().await? {
             return Ok(found);
         }
-        patience.pause(began, "nothing was found").await?;
+        timeout.pause(began, "nothing was found").await?;
     }
 }

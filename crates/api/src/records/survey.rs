@@ -13,7 +13,7 @@ pub const REQUESTED: &str = "k0smotron.io/survey-requested";
 pub const ANSWER: &str = "k0smotron.io/survey";
 
 /// A paused RemoteMachine or an older infrastructure provider never answers. The update begins after this time.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(2);
+const TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
 
 /// What the infrastructure provider has found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub fn answer(machine: &Machine) -> Option<Answer> {
 
 /// Until when an update waits for that answer; `None` if it has come or is not needed.
 pub fn awaited_until(machine: &Machine) -> Option<Timestamp> {
-    requested(machine)?.checked_add(PATIENCE).ok().filter(|_| answer(machine).is_none())
+    requested(machine)?.checked_add(TIMEOUT).ok().filter(|_| answer(machine).is_none())
 }
 
 /// Whether a user has allowed the update to this version on this object.

@@ -157,7 +157,7 @@ async fn fill(
     cluster: &Value,
     (set, pod): (&Value, &Value),
     claim: Result<Value, &str>,
-    patience: Duration,
+    timeout: Duration,
     signals: &mut Signals,
 ) -> Result<()> {
     let (claims, pods) = (kind::<PersistentVolumeClaim>(), kind::<Pod>());
@@ -183,7 +183,7 @@ async fn fill(
         let runs = |state: Option<Value>| {
             Ok((state.context("somebody has deleted its pod")?["status"]["phase"] == "Running").then_some(()))
         };
-        timeout(patience, management.watch(&pods, &receiver, runs)).await.ok().with_context(|| {
+        timeout(timeout, management.watch(&pods, &receiver, runs)).await.ok().with_context(|| {
             format!(
                 "the PVC could not be mounted; see `{}`",
                 management.kubectl("events", &format!("--for pod/{}", name(&receiver)))

@@ -19,7 +19,7 @@ use accounts::Accounts;
 use grant::Grant;
 
 /// For all requests to the workload cluster. Its API server waits up to 30 s for a webhook.
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 #[derive(clap::Args)]
 pub struct Request {
@@ -116,10 +116,10 @@ impl Workload {
 
     async fn ask<T>(&self, requests: impl AsyncFnOnce(&Accounts) -> Result<T>) -> Result<T> {
         let server = &self.admin.server;
-        let answer = tokio::time::timeout(PATIENCE, Box::pin(requests(&self.accounts))).await.ok();
+        let answer = tokio::time::timeout(TIMEOUT, Box::pin(requests(&self.accounts))).await.ok();
         answer
             .with_context(|| {
-                format!("{server} has not answered within {PATIENCE:?}; repeat the command when it does")
+                format!("{server} has not answered within {TIMEOUT:?}; repeat the command when it does")
             })?
             .with_context(|| format!("cluster at {server}"))
     }

@@ -19,7 +19,7 @@ use crate::{access, connect, load, output};
 /// A spare that ends sooner may be deleted by a manager that has not seen the claim yet.
 const LEAST_TIME_LEFT: Duration = Duration::from_secs(5);
 /// A spare that answers later is no quicker than a new cluster.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A spare with this recipe, which now has `time` to live. The archives that it has already are removed from `archives`.
 pub async fn claim(
@@ -74,7 +74,7 @@ async fn take(
     (time, has_command): (Duration, bool),
 ) -> Result<Option<Reached>> {
     let Some(hosted) = spare.take(management, holder, time).await? else { return Ok(None) };
-    let head_start = if has_command { connect::HEAD_START } else { access::PATIENCE };
+    let head_start = if has_command { connect::HEAD_START } else { access::TIMEOUT };
     let reach = async {
         let reached = Reached::of(management, hosted, recipe.options, (has_command, head_start)).await?;
         if let Some(connection) = reached.connection.as_ref().filter(|it| !it.is_direct()) {
@@ -90,7 +90,7 @@ async fn take(
         reach.await.map(Some)
     };
     let checked =
-        tokio::time::timeout(PATIENCE, Box::pin(checks)).await.ok().context("it does not answer").flatten();
+        tokio::time::timeout(TIMEOUT, Box::pin(checks)).await.ok().context("it does not answer").flatten();
     if !matches!(checked, Ok(Some(_))) {
         output::note(&format!("Spare {} has restarted or does not answer, and is deleted.", spare.name()));
         management.delete(&kind::<HostedCluster>(), &spare.hosted).await?;

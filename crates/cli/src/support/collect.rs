@@ -34,12 +34,12 @@ pub struct Collected {
     pub unreadable: Vec<String>,
 }
 
-/// Logs that have not arrived within `patience` are left out.
+/// Logs that have not arrived within `timeout` are left out.
 pub async fn collect(
     management: &Management,
     cluster: Option<&str>,
     manager_namespace: Option<&str>,
-    patience: Duration,
+    timeout: Duration,
 ) -> Collected {
     let mut unreadable = Vec::new();
     let mut or_note =
@@ -95,8 +95,8 @@ pub async fn collect(
             }
         }
     };
-    if tokio::time::timeout(patience, all).await.is_err() {
-        unreadable.push(format!("logs that did not arrive within {} s", patience.as_secs()));
+    if tokio::time::timeout(timeout, all).await.is_err() {
+        unreadable.push(format!("logs that did not arrive within {} s", timeout.as_secs()));
     }
     Collected { objects, of_others, logs, unreadable }
 }

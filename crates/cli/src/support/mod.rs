@@ -59,8 +59,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
 }
 
 /// Writes the bundle of a cluster for `up --logs-to`. The file gets the usual permissions, because another user may upload it.
-pub async fn save(management: &Management, cluster: &str, path: &Path, patience: Duration) -> Result<()> {
-    let collected = collect::collect(management, Some(cluster), None, patience).await;
+pub async fn save(management: &Management, cluster: &str, path: &Path, timeout: Duration) -> Result<()> {
+    let collected = collect::collect(management, Some(cluster), None, timeout).await;
     let files = files(&collected)?;
     pack(std::fs::File::create_new(path)?, &files, clock::now())?;
     // Other gaps are usual: the role `edit` can read neither the managers' pods nor the kinds of Cluster API.

@@ -14,7 +14,7 @@ use crate::object::{items, name, text};
 use crate::output;
 
 /// Enough to pull their images. After that the command runs anyway, because it may not need them.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 const ANSWER: Duration = Duration::from_secs(5);
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
@@ -36,7 +36,7 @@ pub async fn until_they_work(client: &Client, hosted: &Value, nodes: &[String]) 
             sleep(ASK_AGAIN).await;
         }
     };
-    match timeout(PATIENCE, checks).await {
+    match timeout(TIMEOUT, checks).await {
         Ok(()) if has_dns => output::note("DNS, logs and exec work."),
         Ok(()) => {}
         Err(_) if nodes.is_empty() => output::note(&format!("Warning: {}", output::cause(&missing))),

@@ -87,8 +87,7 @@ pub async fn reach(
     is_needed: bool,
 ) -> Result<Reached> {
     // A quicker port forward would be taken only because kube-proxy does not know the new pod yet.
-    let connect =
-        async |hosted| Reached::of(management, hosted, options, (is_needed, access::PATIENCE)).await;
+    let connect = async |hosted| Reached::of(management, hosted, options, (is_needed, access::TIMEOUT)).await;
     wait::until_usable(management, hosted, options, connect).await
 }
 

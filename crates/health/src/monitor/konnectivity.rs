@@ -12,7 +12,7 @@ use super::questions::{get, get_within, list, text};
 /// So many Nodes are tried, because one may just have died.
 const MOST_TRIED: usize = 2;
 /// An agent waits five seconds for a kubelet, and only its error tells that it is connected.
-const PATIENCE: Duration = Duration::from_secs(12);
+const TIMEOUT: Duration = Duration::from_secs(12);
 const NO_AGENT: &str = "No agent available";
 /// An agent may take this long to pull its image.
 const START_LIMIT: SignedDuration = SignedDuration::from_mins(5);
@@ -84,7 +84,7 @@ async fn renewed(client: &Client, node: &str) -> Option<Timestamp> {
 }
 
 async fn reach(client: &Client, node: &str) -> Result<(), String> {
-    match get_within(PATIENCE, client, &format!("/api/v1/nodes/{node}/proxy/healthz")).await {
+    match get_within(TIMEOUT, client, &format!("/api/v1/nodes/{node}/proxy/healthz")).await {
         None => Err(String::new()),
         Some(Err(error)) if is_on_the_way(&error) => Err(error),
         Some(_) => Ok(()),

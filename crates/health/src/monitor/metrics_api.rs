@@ -24,7 +24,7 @@ const CONFIG_MAP: &str = "k0smotron-withheld-metrics-api";
 const KEY: &str = "apiService";
 /// k0s registers the API ten seconds after its start, and later on a busy node.
 const AFTER_START: SignedDuration = SignedDuration::from_mins(2);
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a task remembers from one round to the next.
 #[derive(Default)]
@@ -41,7 +41,7 @@ impl Guard {
         if start > self.start {
             (self.start, self.awaited) = (start, Some((client.clone(), now + AFTER_START)));
         }
-        let settled = timeout(PATIENCE, Box::pin(settle(client))).await;
+        let settled = timeout(TIMEOUT, Box::pin(settle(client))).await;
         if let Ok(Err(error)) = &settled {
             tracing::info!(%error, "cannot withhold the metrics API of a cluster, or give it back");
         }
@@ -56,7 +56,7 @@ impl Guard {
             let first_event = async {
                 Api::<APIService>::all(client.clone()).watch(&only, "0").await.ok()?.boxed().next().await
             };
-            if timeout(PATIENCE * 4, Box::pin(first_event)).await.is_ok() {
+            if timeout(TIMEOUT * 4, Box::pin(first_event)).await.is_ok() {
                 self.check(&client, None, clock::now()).await;
                 clock::sleep(Duration::from_secs(1)).await;
             }

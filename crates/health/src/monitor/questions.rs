@@ -11,11 +11,11 @@ use serde_json::Value;
 use crate::{Acceptance, Answer, Component};
 
 /// The time limit for a request, including its connection.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The body of an answer or the message of an error; `None` if there is no answer in time.
 async fn get_text(client: &Client, path: &str) -> Option<Result<String, String>> {
-    get_within(PATIENCE, client, path).await
+    get_within(TIMEOUT, client, path).await
 }
 
 /// The same with another time limit.
@@ -105,7 +105,7 @@ pub(super) async fn log(client: &Client, namespace: &str, pod: &str) -> Option<S
         ..LogParams::default()
     };
     let pods = Api::<Pod>::namespaced(client.clone(), namespace);
-    tokio::time::timeout(PATIENCE, Box::pin(pods.logs(pod, &end))).await.ok()?.ok()
+    tokio::time::timeout(TIMEOUT, Box::pin(pods.logs(pod, &end))).await.ok()?.ok()
 }
 
 #[cfg(test)]

@@ -18,12 +18,12 @@ pub(super) const SKIP_DRAIN: &str = "machine.cluster.x-k8s.io/exclude-node-drain
 /// The volumes of pods that were not evicted stay attached.
 const SKIP_VOLUMES: &str = "machine.cluster.x-k8s.io/exclude-wait-for-node-volume-detach";
 /// Longer than a reboot.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(10);
+const GRACE_PERIOD: SignedDuration = SignedDuration::from_mins(10);
 /// Changes of the Cluster trigger no Machine that has a Node.
 const LOOK_AGAIN: Duration = Duration::from_secs(20);
 
 pub(super) fn is_due(observed: &Observed) -> bool {
-    observed.machine.silent_since.is_some_and(|since| observed.now.duration_since(since) >= PATIENCE)
+    observed.machine.silent_since.is_some_and(|since| observed.now.duration_since(since) >= GRACE_PERIOD)
 }
 
 /// The plan for a deleted Machine whose Node is silent.

@@ -12,7 +12,7 @@ use crate::model::{Observed, OwnMachine, annotations};
 
 /// Providers try again within a minute. Some show a failure until the next attempt has ended, which may be a slow clone. So
 /// a Machine gets at least the time of a lost host, and that doubles with each retry of a remediation.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(2);
+const GRACE_PERIOD: SignedDuration = SignedDuration::from_mins(2);
 /// A provider that runs has noticed a deletion by then.
 const ANSWER: SignedDuration = SignedDuration::from_mins(1);
 
@@ -25,10 +25,10 @@ pub fn given_up_at(observed: &Observed, machine: &OwnMachine) -> Option<Timestam
     machine.refusal().filter(|_| observed.is_founded())?;
     let lost_after = observed.object.spec.remediation.as_ref()?.lost_node_timeout_seconds?;
     let replaces = annotations::remediation(machine.object.annotations(), ANNOTATION_REMEDIATION_FOR);
-    let patience = PATIENCE
+    let grace_period = GRACE_PERIOD
         .max(SignedDuration::from_secs(lost_after.into()))
         .saturating_mul(2_i32.saturating_pow(replaces.map_or(0, |it| it.retries)));
-    machine.created().checked_add(patience.min(observed.join_timeout())).ok()
+    machine.created().checked_add(grace_period.min(observed.join_timeout())).ok()
 }
 
 /// A Machine whose time to join has begun too early. It begins again when the provider no longer fails.

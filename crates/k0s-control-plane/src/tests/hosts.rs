@@ -281,7 +281,7 @@ fn i42_a_domain_whose_provider_says_nothing_is_avoided_after_the_time_to_join() 
 }
 
 #[test]
-fn i42_all_domains_are_tried_in_turn_with_growing_patience_until_the_spec_changes() {
+fn i42_all_domains_are_tried_in_turn_with_growing_grace_period_until_the_spec_changes() {
     let mut cloud = Cloud::repairing(3, "bc");
     for (minutes, domains) in [(2, "bcb"), (2, "bcc"), (4, "bca"), (8, "bcb")] {
         let before = cloud.report(refusal()).domains();

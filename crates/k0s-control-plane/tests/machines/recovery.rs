@@ -11,7 +11,7 @@ use snapshot_format::{FileKey, Hidden, Identities, Keys, PURPOSES, Pair, Report,
 use snapshot_jobs::{CONTAINER, LABEL};
 
 use crate::objects::{Objects, as_owner, condition, name};
-use crate::world::{KIND, PATIENCE, World, api_server};
+use crate::world::{KIND, TIMEOUT, World, api_server};
 
 /// Each round is one restore, in which the manager is killed once.
 #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +64,7 @@ async fn restore(world: &mut World<'_>, round: usize) -> Result<()> {
         if record["restores"] == round && record["run"].is_null() && said.starts_with("Restored") {
             return Ok(());
         }
-        ensure!(began.elapsed() < PATIENCE, "round {round}: {record} with {}", object["status"]);
+        ensure!(began.elapsed() < TIMEOUT, "round {round}: {record} with {}", object["status"]);
     }
 }
 

@@ -17,7 +17,7 @@ use crate::actor::{self, Actor, Held, State};
 use crate::objects::{Objects, as_owner, condition};
 
 /// Longer than any wait takes on a busy machine.
-pub const PATIENCE: Duration = Duration::from_mins(5);
+pub const TIMEOUT: Duration = Duration::from_mins(5);
 /// The users of the manager in the management cluster and in the workload cluster.
 const USERS: [&str; 2] = ["manager", "kubernetes-admin"];
 pub const KIND: &str = "K0sControlPlane";
@@ -152,7 +152,7 @@ impl<'a> World<'a> {
             if holds(self, &object) {
                 return Ok(object);
             }
-            if began.elapsed() > PATIENCE {
+            if began.elapsed() > TIMEOUT {
                 bail!(situation());
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -254,7 +254,7 @@ impl<'a> World<'a> {
             if holds(&machine) {
                 return Ok(machine);
             }
-            ensure!(began.elapsed() < PATIENCE, "waiting for {what} with {machine}");
+            ensure!(began.elapsed() < TIMEOUT, "waiting for {what} with {machine}");
             self.pass(Duration::from_millis(50)).await?;
         }
     }
@@ -299,7 +299,7 @@ impl<'a> World<'a> {
     /// Waits for an event that no condition announces.
     pub async fn until_event(&mut self, reason: &str) -> Result<()> {
         let began = Instant::now();
-        while self.has_event(reason).await.is_err() && began.elapsed() < PATIENCE {
+        while self.has_event(reason).await.is_err() && began.elapsed() < TIMEOUT {
             self.pass(Duration::from_millis(50)).await?;
         }
         self.has_event(reason).await

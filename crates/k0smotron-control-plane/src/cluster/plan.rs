@@ -84,7 +84,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     if plan.status.as_ref().and_then(rolled_back) != rolled_back(&observed.status) {
         plan.next = plan.next.or_sooner(SOON);
     }
-    if let Some(end) = status::patience::timer(observed, &plan.conditions) {
+    if let Some(end) = status::grace_period::timer(observed, &plan.conditions) {
         plan.next = plan.next.or_sooner(until(observed, end));
     }
     let permit = step.disruption(situation).and_then(|it| situation.permit(it).ok());

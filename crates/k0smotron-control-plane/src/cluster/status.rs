@@ -3,10 +3,10 @@
 mod conditions;
 mod etcd;
 pub mod events;
+pub mod grace_period;
 mod hazards;
 mod health;
 mod held;
-pub mod patience;
 mod quorum;
 mod recovery;
 

@@ -16,10 +16,10 @@ use crate::snapshot::{Snapshot, difference, snapshot};
 use crate::world::World;
 
 /// Much longer than any step takes, with several runs at the same time on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 /// The limit for reaching a checkpoint while managers still write. Each new manager generates all missing RSA keys again,
 /// which takes minutes in all if the whole-system test uses the same two cores.
-const PATIENCE_WITH_PROGRESS: Duration = Duration::from_mins(6);
+const TIMEOUT_WITH_PROGRESS: Duration = Duration::from_mins(6);
 /// Without a write for this long, a manager has nothing left to do. All timers of the controllers are shorter, except
 /// for the delay before etcd is scaled down and for workload clusters that do not answer.
 const QUIET: Duration = Duration::from_millis(1200);
@@ -179,7 +179,7 @@ impl Run {
             if now != writes {
                 (writes, last_write) = (now, Instant::now());
             }
-            if last_write.elapsed() > PATIENCE || start.elapsed() > PATIENCE_WITH_PROGRESS {
+            if last_write.elapsed() > TIMEOUT || start.elapsed() > TIMEOUT_WITH_PROGRESS {
                 let logs = self.etcds.as_ref().map_or_default(Etcds::logs);
                 let now = Vec::from_iter(snapshot(&self.world).await?).join("\n");
                 bail!("never: {what}; there is\n{now}\n{logs}");
@@ -210,7 +210,7 @@ impl Run {
             if now != before {
                 (before, since) = (now, Instant::now());
             }
-            if start.elapsed() > PATIENCE {
+            if start.elapsed() > TIMEOUT {
                 bail!("not quiet: {now} writes by now");
             }
         }
@@ -238,7 +238,7 @@ impl Run {
             ensure!(name == checkpoint, "checkpoint {checkpoint} instead of {name}");
             let start = Instant::now();
             while now != desired {
-                ensure!(start.elapsed() < PATIENCE / 4, "{checkpoint}:\n{}", difference(&desired, &now));
+                ensure!(start.elapsed() < TIMEOUT / 4, "{checkpoint}:\n{}", difference(&desired, &now));
                 self.tick().await?;
                 now = snapshot(&self.world).await?;
             }

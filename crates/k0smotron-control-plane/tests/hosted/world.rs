@@ -19,13 +19,13 @@ use serde_json::{Value, json};
 use testbed::ControlPlaneOnly;
 use testbed::control_plane::ControlPlaneOptions;
 use testbed::faults::{FaultHandle, client_with};
-use testbed::wait::Patience;
+use testbed::wait::Polling;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
 /// Much longer than any step takes on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The kubelet ignores the pods on this node.
 pub const DEAD_NODE: &str = "dead";
@@ -165,7 +165,7 @@ impl World {
             if desired(&found) {
                 return Ok(found);
             }
-            if start.elapsed() > PATIENCE {
+            if start.elapsed() > TIMEOUT {
                 bail!("not {what}: {}", serde_json::to_string_pretty(&found.status)?);
             }
             tokio::time::sleep(Duration::from_millis(200)).await;
@@ -178,7 +178,7 @@ impl World {
         what: &str,
         holds: impl Fn() -> F,
     ) -> Result<()> {
-        Patience::of(PATIENCE).until(what, holds).await
+        Polling::of(TIMEOUT).until(what, holds).await
     }
 
     pub async fn delete(&self, name: &str) -> Result<()> {
@@ -221,7 +221,7 @@ impl World {
             if now != before {
                 (before, since) = (now, Instant::now());
             }
-            if start.elapsed() > PATIENCE {
+            if start.elapsed() > TIMEOUT {
                 bail!("not quiet: {:?}", faults.writes().iter().rev().take(10).collect::<Vec<_>>());
             }
         }

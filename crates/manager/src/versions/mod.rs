@@ -15,7 +15,7 @@ use reconcile::{Context, clock};
 use crate::mode::Mode;
 
 /// The firewall of some clusters keeps the API server from ever reaching a pod, and v1beta2 works there all the same.
-const PATIENCE: Duration = Duration::from_secs(30);
+const GRACE_PERIOD: Duration = Duration::from_secs(30);
 const OFTEN: Duration = Duration::from_millis(250);
 const SELDOM: Duration = Duration::from_mins(1);
 
@@ -28,7 +28,7 @@ pub async fn start(context: &Context, mode: Mode) {
     context.metrics().register("k0smotron_conversion_works", help, reachable.clone());
     let mut failure = "the API server has not answered".to_owned();
     let works =
-        tokio::time::timeout(PATIENCE, until_converted(context, mode, OFTEN, &mut failure)).await.is_ok();
+        tokio::time::timeout(GRACE_PERIOD, until_converted(context, mode, OFTEN, &mut failure)).await.is_ok();
     if !works {
         tracing::warn!(
             error = failure,

@@ -18,7 +18,7 @@ use nix::unistd::Pid;
 use serde_json::{Value, json};
 use testbed::Port;
 use testbed::control_plane::{ControlPlaneOptions, apply};
-use testbed::wait::Patience;
+use testbed::wait::Polling;
 use testbed::{ControlPlaneOnly, Reusable, cluster_api};
 
 /// Much longer than anything here takes on a busy machine. A watch that keeps failing is retried after half a minute.
@@ -175,7 +175,7 @@ pub fn account(bundle: Bundle) -> String {
 
 /// Waits until a condition is true.
 pub async fn eventually<F: Future<Output = Result<bool>>>(what: &str, holds: impl Fn() -> F) -> Result<()> {
-    Patience { limit: TIMEOUT, interval: Duration::from_millis(20) }.until(what, holds).await
+    Polling { limit: TIMEOUT, interval: Duration::from_millis(20) }.until(what, holds).await
 }
 
 /// A running manager, which is killed when this is dropped.

@@ -20,7 +20,7 @@ use crate::world::World;
 use crate::{hosted, machines};
 
 /// Longer than any wait takes on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(4);
+const TIMEOUT: Duration = Duration::from_mins(4);
 /// Longer than a new manager watches the leases of controllers before it judges them.
 const QUIET: Duration = Duration::from_secs(5);
 /// The conditions that are True when an object of this kind has settled.
@@ -96,7 +96,7 @@ impl Bed {
             if missing.is_empty() {
                 return Ok(());
             }
-            ensure!(began.elapsed() < PATIENCE, "timed out:\n{}", missing.join("\n"));
+            ensure!(began.elapsed() < TIMEOUT, "timed out:\n{}", missing.join("\n"));
             tokio::time::sleep(Duration::from_millis(400)).await;
         }
     }

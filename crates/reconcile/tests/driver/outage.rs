@@ -13,7 +13,7 @@ use super::{World, start};
 
 /// The limit for noticing a dead connection. kube's default is five minutes. What is tested takes less than a minute,
 /// even on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 /// The limit after the API server is back. The longest back-off is 5 s, and a busy machine needs some time, too.
 const SOON: Duration = Duration::from_secs(20);
 
@@ -40,10 +40,10 @@ async fn proxy(server: String) -> Result<(String, watch::Sender<()>)> {
 }
 
 /// Waits until there are more copies than this, and returns the time that it took.
-async fn until_more_than(world: &World, copies: usize, patience: Duration) -> Result<Duration> {
+async fn until_more_than(world: &World, copies: usize, timeout: Duration) -> Result<Duration> {
     let start = Instant::now();
     while world.names("outage").await?.len() <= copies {
-        ensure!(start.elapsed() < patience, "no more than {copies} copies after {patience:?}");
+        ensure!(start.elapsed() < timeout, "no more than {copies} copies after {timeout:?}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     Ok(start.elapsed())
@@ -53,7 +53,7 @@ async fn until_more_than(world: &World, copies: usize, patience: Duration) -> Re
 async fn begin(world: &World, more: usize) -> Result<usize> {
     let before = world.names("outage").await?.len();
     world.scale("outage", before + more).await?;
-    until_more_than(world, before, PATIENCE).await?;
+    until_more_than(world, before, TIMEOUT).await?;
     let done = world.names("outage").await?.len();
     ensure!(done < before + more, "the work was done before the API server was stopped");
     Ok(done)
@@ -69,7 +69,7 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
     config.cluster_url = url.parse()?;
     let _process = start(reconcile::client(config, &Metrics::new(), &Fence::default())?);
     world.make("outage", 1).await?;
-    until_more_than(&world, 0, PATIENCE).await?;
+    until_more_than(&world, 0, TIMEOUT).await?;
 
     begin(&world, 200).await?;
     // The first one is etcd.
@@ -93,7 +93,7 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
     if testbed::is_long_run() {
         dies.send_replace(());
         world.scale("outage", 402).await?;
-        let silent = until_more_than(&world, 401, PATIENCE).await?;
+        let silent = until_more_than(&world, 401, TIMEOUT).await?;
         println!("work goes on {silent:?} after the connections died");
     }
     Ok(())

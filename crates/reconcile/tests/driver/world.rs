@@ -9,7 +9,7 @@ use kube::{Client, ResourceExt};
 use reconcile::{Context, Metrics, Scope};
 use serde_json::json;
 use testbed::faults::FaultHandle;
-use testbed::wait::Patience;
+use testbed::wait::Polling;
 use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 
@@ -139,7 +139,7 @@ pub fn crd(plural: &str, kind: &str, group: &str, version: &str) -> serde_json::
 
 /// Waits until something becomes true. The limit is far above the time that this takes.
 pub async fn eventually<F: Future<Output = Result<bool>>>(what: impl Fn() -> F) -> Result<()> {
-    Patience::of(Duration::from_secs(30)).until("the condition", what).await
+    Polling::of(Duration::from_secs(30)).until("the condition", what).await
 }
 
 /// Whether the manager sends no requests for a while, except for watches.

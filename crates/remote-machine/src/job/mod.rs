@@ -137,10 +137,10 @@ impl Jobs {
         let mut changes =
             stream::select(self.changes(desired), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
         let mut idle_since = reconcile::clock::now();
-        let patience = if is_refused { FIRST_ATTEMPT } else { LOOK_AGAIN };
+        let timeout = if is_refused { FIRST_ATTEMPT } else { LOOK_AGAIN };
         let result = loop {
             // Either a change or the time is a reason to look.
-            let _ = tokio::time::timeout(patience, changes.next()).await;
+            let _ = tokio::time::timeout(timeout, changes.next()).await;
             let Some(mut job) = self.find(desired, uid).await? else {
                 break Err(outcome::failure(
                     desired,
@@ -163,7 +163,7 @@ impl Jobs {
                 idle_since = now;
             }
             let idle = now.duration_since(idle_since).unsigned_abs();
-            if idle >= if pods.is_empty() { patience } else { LOOK_AGAIN } {
+            if idle >= if pods.is_empty() { timeout } else { LOOK_AGAIN } {
                 let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
                 let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
                 let events = self.api::<Event>().list(&about).await?.items;

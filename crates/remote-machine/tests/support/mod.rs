@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 use testbed::sshd::{Place, Sshd};
-use testbed::wait::Patience;
+use testbed::wait::Polling;
 
 pub mod cable;
 pub mod runs;
@@ -192,6 +192,6 @@ fn keygen(path: &Path, args: &[&str]) {
 
 /// Waits until a condition is true.
 pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let patience = Patience { limit: Duration::from_secs(30), interval: Duration::from_millis(50) };
-    patience.until(what, || std::future::ready(Ok(condition()))).await.unwrap();
+    let timeout = Polling { limit: Duration::from_secs(30), interval: Duration::from_millis(50) };
+    timeout.until(what, || std::future::ready(Ok(condition()))).await.unwrap();
 }

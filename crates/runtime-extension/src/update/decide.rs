@@ -8,7 +8,7 @@ use super::worker::Worker;
 use crate::source::Target;
 
 /// A step of a host that takes longer counts as stuck. One attempt to drain a Node takes as long.
-const PATIENCE: SignedDuration = SignedDuration::from_mins(2);
+const TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -171,7 +171,7 @@ fn is_at_work(signal: &Signal) -> bool {
 
 /// The time is that of a host, whose clock may be wrong in either direction.
 fn is_old(signal: &Signal, now: Timestamp) -> bool {
-    now.duration_since(signal.at).abs() >= PATIENCE
+    now.duration_since(signal.at).abs() >= TIMEOUT
 }
 
 fn kubelet(node: &WorkerFact) -> Option<Version> {

@@ -14,7 +14,7 @@ use super::WorkloadClusters;
 use crate::{KUBE_SYSTEM, Reach, Way, connect};
 
 /// The hosts are often in a network that the management cluster cannot reach.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 impl WorkloadClusters {
     /// If a cluster does not answer, [`WorkloadClusters::of`] leads to one of these API servers that does. That lasts
@@ -60,7 +60,7 @@ impl WorkloadClusters {
     async fn if_answering(&self, kubeconfig: &[u8], way: Way) -> Option<Way> {
         let client = connect::client(kubeconfig, &way, self.0.context.fence()).await.ok()?;
         let namespaces = Api::<Namespace>::all(client);
-        tokio::time::timeout(PATIENCE, namespaces.get_metadata(KUBE_SYSTEM)).await.ok()?.ok()?;
+        tokio::time::timeout(TIMEOUT, namespaces.get_metadata(KUBE_SYSTEM)).await.ok()?.ok()?;
         Some(way)
     }
 }

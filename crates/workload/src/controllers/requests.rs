@@ -15,7 +15,7 @@ use super::objects::{Crd, Kind};
 use crate::messages::chain;
 
 /// The time limit for a page, and for the beginning of a watch. A second attempt fits into the limit of a live read.
-const PATIENCE: Duration = Duration::from_secs(4);
+const TIMEOUT: Duration = Duration::from_secs(4);
 /// Pages have 500 objects. There is a lease for each Node, and Kubernetes does not support more than 5,000 Nodes.
 const MOST_PAGES: usize = 20;
 /// A watch that ends sooner has failed. If it was simply continued, there would be no pause between the attempts.
@@ -161,6 +161,6 @@ pub(super) async fn served<K: Kind>(client: Client, crd: &str) -> Result<(), Fai
 }
 
 async fn in_time<T>(answer: impl Future<Output = T>) -> Result<T, Failure> {
-    let late = |_| Failure::connection(format!("no answer within {} s", PATIENCE.as_secs()));
-    tokio::time::timeout(PATIENCE, answer).await.map_err(late)
+    let late = |_| Failure::connection(format!("no answer within {} s", TIMEOUT.as_secs()));
+    tokio::time::timeout(TIMEOUT, answer).await.map_err(late)
 }

@@ -13,7 +13,7 @@ use cluster_api::{Reason, ValidationError};
 use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
 
-use super::patience;
+use super::grace_period;
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
@@ -257,7 +257,7 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     let (_, digest) = dynamic_config::in_force(observed, &situation.desired);
     if let Some(failure) = observed.push_failure(&digest) {
         let reason =
-            if failure.refused { config_applied::REJECTED } else { patience::of_config(observed, true) };
+            if failure.refused { config_applied::REJECTED } else { grace_period::of_config(observed, true) };
         return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
     }
     let known = observed.known_config();
@@ -269,7 +269,12 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     known?;
     let why = observed.workload.as_ref().and_then(|workload| workload.why_not());
     let message = why.unwrap_or("spec.k0sConfig is about to be applied");
-    Some(Condition::new(config_applied::TYPE, false, patience::of_config(observed, why.is_some()), message))
+    Some(Condition::new(
+        config_applied::TYPE,
+        false,
+        grace_period::of_config(observed, why.is_some()),
+        message,
+    ))
 }
 
 fn scaling(situation: &Situation<'_>) -> Condition {

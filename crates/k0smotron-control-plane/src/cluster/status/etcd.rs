@@ -4,7 +4,7 @@ use api::reasons::cluster::etcd_healthy;
 use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
 
-use super::patience;
+use super::grace_period;
 use crate::cluster::model::facts::{Object, PodFact, pod_problem};
 use crate::cluster::model::observed::count;
 use crate::cluster::model::record::{Phase, Record};
@@ -39,7 +39,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         }
         let starts = observed.metadata.served().is_none() && claims::bring_a_database(observed);
         let is_awaited = membership.record.is_none() && (starts || membership.needs_member_list());
-        if is_awaited && patience::waits_for_etcd(observed) {
+        if is_awaited && grace_period::waits_for_etcd(observed) {
             let message = "waiting for etcd to list its members";
             return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::INSPECTING, message);
         }
@@ -75,7 +75,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         && has_volumes
         && membership.claims.iter().all(|claim| !claim.deleting)
         && is_being_replaced(situation, name)
-        && patience::waits_for_etcd(observed)
+        && grace_period::waits_for_etcd(observed)
     {
         return Condition::new(type_, false, etcd_healthy::RESTARTING, format!("{name} is restarting"));
     }

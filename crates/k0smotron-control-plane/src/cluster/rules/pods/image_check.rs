@@ -83,8 +83,8 @@ fn is_own_build(observed: &Observed, image: &str) -> bool {
 fn state_of(observed: &Observed, pod: &Object<PodFact>) -> State {
     let Object { name, fact, .. } = pod;
     let retry = format!("; remove the cause, and delete pod {name} to try again");
-    let patience = SignedDuration::from_secs(observed.spec.progress_deadline_seconds().into());
-    let deadline = pod.created.unwrap_or(observed.now) + patience;
+    let timeout = SignedDuration::from_secs(observed.spec.progress_deadline_seconds().into());
+    let deadline = pod.created.unwrap_or(observed.now) + timeout;
     if let Some(why) = fact.rejection() {
         let message = format!(
             "no pod restarts, because the node has no room for the pod that tries the image {}: {why}; make room there, \

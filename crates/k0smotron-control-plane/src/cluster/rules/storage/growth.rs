@@ -32,7 +32,7 @@ pub struct Growth<'a> {
     /// The PVCs whose volumes are smaller.
     small: Vec<&'a Object<PvcFact>>,
     /// How long the kubelet gets before a pod restarts; `None` while no pod restarts for this growth.
-    patience: Option<SignedDuration>,
+    grace_period: Option<SignedDuration>,
 }
 
 /// What a growth waits for, in the order of the steps.
@@ -68,9 +68,9 @@ pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Growth<'a>> 
         let hurries = size.set.name == desired.names.etcd()
             && self_growth::is_pressing(observed)
             && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
-        let patience = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
-        let patience = (!self_growth::can_wait(observed, &size)).then_some(patience);
-        (!small.is_empty() || size.differs()).then_some(Growth { size, small, patience })
+        let grace_period = if hurries { SignedDuration::ZERO } else { KUBELET_TIMEOUT };
+        let grace_period = (!self_growth::can_wait(observed, &size)).then_some(grace_period);
+        (!small.is_empty() || size.differs()).then_some(Growth { size, small, grace_period })
     };
     let mut all: Vec<_> = sizes(observed, desired)
         .into_iter()
@@ -137,7 +137,7 @@ impl<'a> Growth<'a> {
     pub fn restarts(&self) -> BTreeMap<String, Timestamp> {
         let restart = |claim: &&Object<PvcFact>| {
             let pod = format!("{}-{}", self.set().name, claim.ordinal()?);
-            Some((pod, claim.fact.file_system_pending?.checked_add(self.patience?).ok()?))
+            Some((pod, claim.fact.file_system_pending?.checked_add(self.grace_period?).ok()?))
         };
         self.small.iter().filter_map(restart).collect()
     }
@@ -154,7 +154,7 @@ impl<'a> Growth<'a> {
         };
         let name = &claim.name;
         let waits = match self.stage_of(claim) {
-            Stage::GrowingFileSystems if self.patience.is_none() => {
+            Stage::GrowingFileSystems if self.grace_period.is_none() => {
                 format!(
                     "the file system of PVC {name} has to grow to {size}; its pod restarts for that when space is short, \
                      or as soon as you set maxSize"

@@ -10,13 +10,13 @@ use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 
 /// Enough for a pod to end and start again on a busy node. A fault is still reported within two minutes.
-const PATIENCE: SignedDuration = SignedDuration::from_secs(90);
+const GRACE_PERIOD: SignedDuration = SignedDuration::from_secs(90);
 
 /// When a condition that is not True has had its time. That begins anew with `progress`.
 fn end(observed: &Observed, type_: &str, progress: Option<Timestamp>) -> Timestamp {
     let stored = find(&observed.status.conditions, type_).filter(|it| it.status != "True");
     let since = stored.map_or(observed.now, |it| it.last_transition_time.0);
-    since.max(progress.unwrap_or(since)) + PATIENCE
+    since.max(progress.unwrap_or(since)) + GRACE_PERIOD
 }
 
 fn ready_times(pods: &[Object<PodFact>]) -> impl Iterator<Item = Timestamp> {
