@@ -52,11 +52,11 @@ impl Bed {
         let record = this.cluster.dir().join("recovery-images");
         let (before, mut now) = (fs::read_to_string(&record).unwrap_or_default(), String::new());
         for image in images {
-            let stamp = format!("{} {:?}\n", image.display(), image.metadata()?.modified()?);
-            if !before.contains(&stamp) {
+            let fingerprint = format!("{} {:?}\n", image.display(), image.metadata()?.modified()?);
+            if !before.contains(&fingerprint) {
                 this.cluster.import(image)?;
             }
-            now += &stamp;
+            now += &fingerprint;
         }
         if now != before {
             this.install(|_| {})?;

@@ -47,8 +47,8 @@ pub struct Server {
     pub name: String,
     /// Its uid.
     pub uid: String,
-    /// Its [`KeyringFact::stamp`], or [`Keyring::PLAIN`].
-    pub stamp: String,
+    /// Its [`KeyringFact::fingerprint`], or [`Keyring::PLAIN`].
+    pub fingerprint: String,
     /// It serves, and is not being deleted.
     pub is_ready: bool,
 }
@@ -102,8 +102,10 @@ pub enum Next {
 /// Decides it.
 pub fn next(facts: &Facts<'_>) -> Next {
     let Found::Keys(ring) = facts.found else { return without_keys(facts) };
-    if let Some(Server { name, stamp, .. }) = facts.servers.iter().find(|it| !ring.agrees_with(&it.stamp)) {
-        let (ours, theirs) = (brief(&ring.stamp()), brief(stamp));
+    if let Some(Server { name, fingerprint, .. }) =
+        facts.servers.iter().find(|it| !ring.agrees_with(&it.fingerprint))
+    {
+        let (ours, theirs) = (brief(&ring.fingerprint()), brief(fingerprint));
         return unusable(facts, &format!("has the keys {ours}, but the API server of {name} uses {theirs}"));
     }
     if facts.data_may_be_old && ring.rewritten && ring.names.len() > 1 {
@@ -115,7 +117,7 @@ pub fn next(facts: &Facts<'_>) -> Next {
     if ring.rewritten && raised.is_none() {
         return Next::Done(ring.generation);
     }
-    if let Some(awaited) = awaited(facts, &ring.stamp()) {
+    if let Some(awaited) = awaited(facts, &ring.fingerprint()) {
         let adds = ring.incoming.is_some() || ring.rewritten;
         let reason = if adds { reasons::ADDING_KEY } else { reasons::SWITCHING_KEY };
         return Next::Wait(reason, format!("waiting for {awaited}"), None);
@@ -137,16 +139,16 @@ pub fn next(facts: &Facts<'_>) -> Next {
 }
 
 /// A stamp for a message. It grows with each rotation.
-fn brief(stamp: &str) -> String {
-    let names: Vec<_> = stamp.split(',').collect();
+fn brief(fingerprint: &str) -> String {
+    let names: Vec<_> = fingerprint.split(',').collect();
     match names.split_at_checked(3) {
         Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(","), rest.len()),
-        _ => stamp.to_owned(),
+        _ => fingerprint.to_owned(),
     }
 }
 
 fn without_keys(facts: &Facts<'_>) -> Next {
-    let had_keys = facts.had_keys || facts.servers.iter().any(|it| it.stamp != Keyring::PLAIN);
+    let had_keys = facts.had_keys || facts.servers.iter().any(|it| it.fingerprint != Keyring::PLAIN);
     match (facts.found, facts.desired, facts.start) {
         (Found::Other, ..) if had_keys => {
             unusable(facts, &format!("is damaged, or has more than {} keys", Keyring::MOST_KEYS))
@@ -176,11 +178,11 @@ fn in_the_way(cluster: &str) -> String {
     )
 }
 
-fn awaited(facts: &Facts<'_>, stamp: &str) -> Option<String> {
-    let outdated = facts.servers.iter().find(|it| it.stamp != stamp);
+fn awaited(facts: &Facts<'_>, fingerprint: &str) -> Option<String> {
+    let outdated = facts.servers.iter().find(|it| it.fingerprint != fingerprint);
     let unready = facts.servers.iter().find(|it| !it.is_ready);
     (facts.busy.map(str::to_owned))
-        .or(outdated.map(|it| format!("{} to get the keys {}", it.name, brief(stamp))))
+        .or(outdated.map(|it| format!("{} to get the keys {}", it.name, brief(fingerprint))))
         .or(unready.map(|it| format!("{} to be ready", it.name)))
         .or(facts.servers.is_empty().then(|| "an API server".to_owned()))
         .or(facts.data_may_be_old.then(|| "the end of the recovery".to_owned()))
@@ -191,7 +193,7 @@ fn rewrite(facts: &Facts<'_>, ring: &KeyringFact) -> Option<Next> {
     ring.names.get(1)?;
     let mut uids: Vec<_> = facts.servers.iter().map(|it| it.uid.as_str()).collect();
     uids.sort_unstable();
-    let pass = format!("{} {}", ring.stamp(), uids.join(","));
+    let pass = format!("{} {}", ring.fingerprint(), uids.join(","));
     let Some(progress) = Some(facts.progress).filter(|it| it.pass == pass) else {
         return Some(Next::Rewrite(pass, None));
     };

@@ -26,7 +26,7 @@ pub struct KeyringFact {
 
 impl KeyringFact {
     /// Records which keys an API server has, and in which order.
-    pub fn stamp(&self) -> String {
+    pub fn fingerprint(&self) -> String {
         self.names.join(",")
     }
 
@@ -36,15 +36,15 @@ impl KeyringFact {
     }
 
     /// Whether an API server with this stamp has every key that may have written.
-    pub fn is_readable_with(&self, stamp: &str) -> bool {
+    pub fn is_readable_with(&self, fingerprint: &str) -> bool {
         let mut used = self.names.iter().filter(|name| Some(*name) != self.incoming.as_ref());
-        used.all(|name| stamp.split(',').any(|it| it == name))
+        used.all(|name| fingerprint.split(',').any(|it| it == name))
     }
 
     /// Whether an API server with this stamp and one with this keyring can read each other's writes.
-    pub fn agrees_with(&self, stamp: &str) -> bool {
-        stamp.split(',').take(1).all(|writer| self.has(writer))
-            && stamp.split(',').any(|it| it == self.writer())
+    pub fn agrees_with(&self, fingerprint: &str) -> bool {
+        fingerprint.split(',').take(1).all(|writer| self.has(writer))
+            && fingerprint.split(',').any(|it| it == self.writer())
     }
 
     /// Whether [`Keyring::receive`] has nothing left to do for a Snapshot with these keys.

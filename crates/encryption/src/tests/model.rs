@@ -49,7 +49,11 @@ impl World {
         let server = |at: usize| Server {
             name: at.to_string(),
             uid: format!("first-{at}"),
-            stamp: if start == Start::Running { Keyring::PLAIN.to_owned() } else { ring.fact().stamp() },
+            fingerprint: if start == Start::Running {
+                Keyring::PLAIN.to_owned()
+            } else {
+                ring.fact().fingerprint()
+            },
             is_ready: true,
         };
         let servers = (0..SERVERS).map(server).collect();
@@ -58,7 +62,7 @@ impl World {
     }
 
     fn writer(&self, server: usize) -> String {
-        self.servers[server].stamp.split(',').next().unwrap().to_owned()
+        self.servers[server].fingerprint.split(',').next().unwrap().to_owned()
     }
 
     fn step(&mut self, omitted: u8, data_may_be_old: bool) -> Next {
@@ -96,7 +100,7 @@ impl World {
         match event {
             Event::Raise => self.desired += 1,
             Event::Step(omitted) => drop(self.step(omitted, false)),
-            Event::Restart(server) if self.servers[server].stamp == self.ring.fact().stamp() => {}
+            Event::Restart(server) if self.servers[server].fingerprint == self.ring.fact().fingerprint() => {}
             Event::Restart(server) => self.start(server),
             Event::Write(server, secret) => drop(self.data.insert(secret, self.writer(server))),
             Event::Copy => self.copies.push(self.data.clone()),
@@ -108,7 +112,7 @@ impl World {
             }
         }
         for key in self.data.values() {
-            let reads = |server: &Server| server.stamp.split(',').any(|it| it == key);
+            let reads = |server: &Server| server.fingerprint.split(',').any(|it| it == key);
             assert!(self.servers.iter().all(reads), "an API server cannot read a Secret");
         }
         let mut needed = self.copies.iter().flat_map(Data::values);
@@ -118,7 +122,7 @@ impl World {
     fn start(&mut self, server: usize) {
         self.numbers += 1;
         self.servers[server].uid = self.numbers.to_string();
-        self.servers[server].stamp = self.ring.fact().stamp();
+        self.servers[server].fingerprint = self.ring.fact().fingerprint();
     }
 
     /// Lets the rotation end, with lists that lack these Secrets.

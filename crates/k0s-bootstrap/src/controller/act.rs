@@ -66,7 +66,7 @@ async fn make_data(
         Ok(ours)
     });
     let mut data = data.await?;
-    data.keys = super::server_files::stamp(&spec.cluster_config()?, &data.setup)?;
+    data.keys = super::server_files::fingerprint(&spec.cluster_config()?, &data.setup)?;
     let record = match &token {
         Some(token) => Some(token.activate(host).await?),
         None => None,

@@ -22,7 +22,7 @@ pub fn hand_over(config: &ClusterConfig) -> impl Iterator<Item = Step> {
 }
 
 /// Which keys the data has. A controller with a damaged keyring would get a vote in etcd and never serve.
-pub fn stamp(config: &ClusterConfig, setup: &NodeSetup) -> anyhow::Result<Option<String>> {
+pub fn fingerprint(config: &ClusterConfig, setup: &NodeSetup) -> anyhow::Result<Option<String>> {
     let path = KEYRING.path(config);
     let Some(file) = setup.files.iter().rfind(|it| Some(&*it.path) == path) else { return Ok(None) };
     let ring = Keyring::parse(file.content.expose(), None).with_context(|| {
@@ -31,5 +31,5 @@ pub fn stamp(config: &ClusterConfig, setup: &NodeSetup) -> anyhow::Result<Option
             file.path
         )
     })?;
-    Ok(Some(ring.fact().stamp()))
+    Ok(Some(ring.fact().fingerprint()))
 }

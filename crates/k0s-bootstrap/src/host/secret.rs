@@ -147,7 +147,7 @@ fn data_secret<S: Spec>(
     annotations.extend(
         data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),
     );
-    annotations.extend(data.keys.clone().map(|stamp| (ENCRYPTION_KEYS.to_owned(), stamp)));
+    annotations.extend(data.keys.clone().map(|fingerprint| (ENCRYPTION_KEYS.to_owned(), fingerprint)));
     let setup = to_json(&data.setup);
     let data = [
         (SECRET_KEY_VALUE, data.text.expose()),

@@ -32,7 +32,7 @@ impl Facts {
 
     /// Which keys a controller has. The Machine's own record counts while it has no bootstrap Secret, unless its config
     /// was created before the keyring.
-    pub fn stamp<'a>(&'a self, machine: &'a OwnMachine) -> &'a str {
+    pub fn fingerprint<'a>(&'a self, machine: &'a OwnMachine) -> &'a str {
         let has_flag = machine.k0s_config().is_none_or(|it| KEYRING.path(it).is_some());
         let recorded = machine.annotation(ENCRYPTION_KEYS).filter(|_| has_flag);
         self.rendered.get(machine.name()).map(String::as_str).or(recorded).unwrap_or(Keyring::PLAIN)
@@ -43,7 +43,7 @@ impl Observed {
     /// Whether a controller was given a keyring.
     pub fn had_keyring(&self) -> bool {
         self.machines.iter().any(|it| {
-            self.keyring.stamp(it) != Keyring::PLAIN
+            self.keyring.fingerprint(it) != Keyring::PLAIN
                 || it.k0s_config().is_some_and(|it| KEYRING.path(it).is_some())
         })
     }

@@ -29,8 +29,11 @@ pub async fn observe(
         for machine in observed.machines.iter().filter(|it| !it.is_hand_made()) {
             let Some(name) = machine.object.data_secret_name() else { continue };
             let data = reconcile.get_here(&controller.secrets, name).await?;
-            let stamp = data.as_ref().and_then(|it| it.annotation(ENCRYPTION_KEYS));
-            observed.keyring.rendered.extend(stamp.map(|it| (machine.name().to_owned(), it.to_owned())));
+            let fingerprint = data.as_ref().and_then(|it| it.annotation(ENCRYPTION_KEYS));
+            observed
+                .keyring
+                .rendered
+                .extend(fingerprint.map(|it| (machine.name().to_owned(), it.to_owned())));
         }
         observed.keyring.snapshot = controller.snapshots.pending(reconcile, observed.cluster_name()).await?;
         observed.keyring.progress = controller.rewrites.observe(&reconcile.key);

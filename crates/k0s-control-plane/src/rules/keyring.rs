@@ -43,7 +43,7 @@ fn decide(observed: &Observed, members: Option<&Members>, busy: Option<&str>) ->
     let server = |machine: &OwnMachine| Server {
         name: format!("Machine {}", machine.name()),
         uid: machine.object.uid().unwrap_or_default(),
-        stamp: own.stamp(machine).to_owned(),
+        fingerprint: own.fingerprint(machine).to_owned(),
         is_ready: !machine.object.is_deleting()
             && members
                 .and_then(|it| it.named(machine.name()))
@@ -73,15 +73,17 @@ fn decide(observed: &Observed, members: Option<&Members>, busy: Option<&str>) ->
 fn counted(observed: &Observed) -> impl Iterator<Item = &OwnMachine> {
     let (own, is_first) = (&observed.keyring, observed.machines.len() == 1 && !observed.is_initialized());
     observed.machines.iter().filter(move |it| {
-        !(is_first && has_external_data(it)) || own.ring().is_none_or(|ring| ring.agrees_with(own.stamp(it)))
+        !(is_first && has_external_data(it))
+            || own.ring().is_none_or(|ring| ring.agrees_with(own.fingerprint(it)))
     })
 }
 
 /// Why a Machine is outdated. A keyring that does not fit all controllers is no reason to replace one.
 pub fn change(observed: &Observed, machine: &OwnMachine) -> Option<String> {
     let own = &observed.keyring;
-    let ring = own.ring().filter(|ring| counted(observed).all(|it| ring.agrees_with(own.stamp(it))))?;
-    (own.stamp(machine) != ring.stamp()).then(|| "the keys of spec.secretsEncryption have changed".to_owned())
+    let ring = own.ring().filter(|ring| counted(observed).all(|it| ring.agrees_with(own.fingerprint(it))))?;
+    (own.fingerprint(machine) != ring.fingerprint())
+        .then(|| "the keys of spec.secretsEncryption have changed".to_owned())
 }
 
 /// Whether a rollout would delete the database.
@@ -166,9 +168,9 @@ fn other_keys(machine: &OwnMachine) -> Option<String> {
 
 /// Copies the stamp of the bootstrap data to the Machine, which outlives that.
 pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action>> {
-    let stamp = observed.keyring.stamp(machine);
-    (machine.annotation(ENCRYPTION_KEYS).unwrap_or(Keyring::PLAIN) != stamp)
-        .then(|| patch::annotate(&machine.object, &json!({ ENCRYPTION_KEYS: stamp })))
+    let fingerprint = observed.keyring.fingerprint(machine);
+    (machine.annotation(ENCRYPTION_KEYS).unwrap_or(Keyring::PLAIN) != fingerprint)
+        .then(|| patch::annotate(&machine.object, &json!({ ENCRYPTION_KEYS: fingerprint })))
 }
 
 pub fn look_again(observed: &Observed, next: &Next) -> reconcile::Next {

@@ -132,7 +132,7 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
         (NODE_LOCAL_CONFIG, Some(node_local::digest(observed))),
         (api::records::CA_KEYS_IN_DATA, user_data::record(observed)),
         (AUDIT_RULES, server_files::audit_record(spec)),
-        (keys::on_host::ENCRYPTION_KEYS, observed.keyring.ring().map(pki::KeyringFact::stamp)),
+        (keys::on_host::ENCRYPTION_KEYS, observed.keyring.ring().map(pki::KeyringFact::fingerprint)),
         (TUNNEL, tunnel::of_new_machines(observed)),
         (ENDPOINT_SETTINGS, desired.settings_for.as_ref().map(ToString::to_string)),
     ]);

@@ -34,25 +34,25 @@ fn audit(level: &str) -> Value {
 }
 
 /// The key `new` only reads unless it is the first. A single key is at rest, and none is a damaged Secret.
-pub fn set_ring(observed: &mut Observed, stamp: &str) {
+pub fn set_ring(observed: &mut Observed, fingerprint: &str) {
     let ring = KeyringFact {
-        names: stamp.split(',').map(str::to_owned).collect(),
+        names: fingerprint.split(',').map(str::to_owned).collect(),
         generation: 1,
-        incoming: stamp.ends_with(",new").then(|| "new".into()),
-        rewritten: !stamp.contains(','),
+        incoming: fingerprint.ends_with(",new").then(|| "new".into()),
+        rewritten: !fingerprint.contains(','),
     };
     let meta = ObjectMeta { name: Some("c-encryption".into()), ..ObjectMeta::default() };
-    let keyring = (!stamp.is_empty()).then(|| ring.into());
+    let keyring = (!fingerprint.is_empty()).then(|| ring.into());
     observed.keyring.secret = Some(entry(&meta, SecretFact { keyring, ..SecretFact::default() }));
 }
 
 /// The Secret and all controllers have these keys.
-pub fn encrypted(count: usize, stamp: &str, mut spec: Value) -> Observed {
+pub fn encrypted(count: usize, fingerprint: &str, mut spec: Value) -> Observed {
     k0s::merge(&mut spec, generation(1));
     let mut observed = with_spec(count, spec);
-    set_ring(&mut observed, stamp);
+    set_ring(&mut observed, fingerprint);
     for at in 0..count {
-        machine(&mut observed, at).annotations_mut().insert(ENCRYPTION_KEYS.into(), stamp.into());
+        machine(&mut observed, at).annotations_mut().insert(ENCRYPTION_KEYS.into(), fingerprint.into());
     }
     observed
 }
@@ -191,7 +191,7 @@ fn a_key_writes_only_when_every_controller_is_known_to_have_it() {
 }
 
 #[test]
-fn the_stamp_of_the_bootstrap_data_outlives_that() {
+fn the_fingerprint_of_the_bootstrap_data_outlives_that() {
     let mut observed = encrypted(3, "old,new", json!({}));
     observed.workload = Reach::No("down".into());
     observed.keyring.rendered.insert("m1".into(), "old".into());
@@ -219,7 +219,7 @@ fn unusable_keys_create_and_delete_no_machine() {
     for (count, ring) in (2..5).flat_map(|count| [None, Some(""), Some("foreign")].map(|it| (count, it))) {
         let mut observed = encrypted(count, "old", json!({"rollout": {"includeNodeLocalConfig": true}}));
         match ring {
-            Some(stamp) => set_ring(&mut observed, stamp),
+            Some(fingerprint) => set_ring(&mut observed, fingerprint),
             None => observed.keyring.secret = None,
         }
         let observed = changed(observed, json!({}));
@@ -232,12 +232,12 @@ fn unusable_keys_create_and_delete_no_machine() {
 
 #[test]
 fn a_copy_has_the_audit_policy_of_its_original_and_the_present_keys() {
-    for (before, stamp) in
+    for (before, fingerprint) in
         [(with_spec(2, audit("None")), "identity,new"), (encrypted(2, "old", audit("None")), "old,new")]
     {
         let [_, config, original] = created(&before);
         let mut observed = repairing(before);
-        set_ring(&mut observed, stamp);
+        set_ring(&mut observed, fingerprint);
         Arc::make_mut(&mut observed.object).spec.secrets_encryption = None;
         let mut observed = changed(observed, audit("Metadata"));
         let spec = from_value::<api::K0sControllerConfig>(config).unwrap().spec.config;
@@ -246,7 +246,10 @@ fn a_copy_has_the_audit_policy_of_its_original_and_the_present_keys() {
         let [_, config, machine] = created(&observed);
         assert_eq!(config["spec"], created(&encrypted(2, "old", audit("None")))[1]["spec"]);
         let [records, former] = [&machine, &original].map(|it| &it["metadata"]["annotations"]);
-        assert_eq!((&records[ENCRYPTION_KEYS], &records[AUDIT_RULES]), (&json!(stamp), &former[AUDIT_RULES]));
+        assert_eq!(
+            (&records[ENCRYPTION_KEYS], &records[AUDIT_RULES]),
+            (&json!(fingerprint), &former[AUDIT_RULES])
+        );
     }
 }
 

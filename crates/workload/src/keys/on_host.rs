@@ -5,7 +5,7 @@
 
 use k0s::ClusterConfig;
 
-/// On a bootstrap Secret and its Machine: the [`pki::KeyringFact::stamp`] of the keyring in the data.
+/// On a bootstrap Secret and its Machine: the [`pki::KeyringFact::fingerprint`] of the keyring in the data.
 pub const ENCRYPTION_KEYS: &str = "k0smotron.io/encryption-keys";
 
 /// The keyring. `k0s backup` includes its folder.

@@ -172,11 +172,11 @@ impl Vault<'_> {
         let ring: Value =
             serde_json::from_slice(&decoded(&run.get(SECRET, KEYS).await?["data"]["keyring.json"])?)?;
         let keys = ring["resources"][0]["providers"][0]["secretbox"]["keys"].as_array().context("no keys")?;
-        let stamp: Vec<_> = keys.iter().filter_map(|it| it["name"].as_str()).collect();
+        let fingerprint: Vec<_> = keys.iter().filter_map(|it| it["name"].as_str()).collect();
         let machine = run.list(MACHINE, "").await?.pop().context("no Machine")?;
         for it in [run.get(SECRET, name(&machine)).await?, machine] {
             ensure!(
-                it["metadata"]["annotations"]["k0smotron.io/encryption-keys"] == stamp.join(","),
+                it["metadata"]["annotations"]["k0smotron.io/encryption-keys"] == fingerprint.join(","),
                 "{}",
                 it["metadata"]
             );
@@ -188,13 +188,14 @@ impl Vault<'_> {
             "a key has leaked"
         );
 
-        let (stored, prefix) = (self.stored(host).await?, format!("k8s:enc:secretbox:v1:{}:", stamp[0]));
+        let (stored, prefix) =
+            (self.stored(host).await?, format!("k8s:enc:secretbox:v1:{}:", fingerprint[0]));
         ensure!(
             stored.len() >= 2 && stored.iter().all(|it| it.starts_with(prefix.as_bytes())),
             "a value lacks {prefix}"
         );
         run.log(&format!("all {} Secrets in etcd begin with {prefix}", stored.len()));
-        Ok(stamp[0].to_owned())
+        Ok(fingerprint[0].to_owned())
     }
 
     /// All Secrets as etcd has them.

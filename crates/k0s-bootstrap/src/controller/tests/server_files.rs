@@ -1,7 +1,7 @@
 //! The keyring and the audit log.
 
 use super::*;
-use crate::controller::server_files::stamp;
+use crate::controller::server_files::fingerprint;
 use crate::host::setup::{CUSTOM, Circumstances, user_data};
 
 const PATH: &str = "/my data/pki/k0smotron-keyring.json";
@@ -29,7 +29,7 @@ fn rendered(format: &str, keyring: SecretBytes) -> (String, anyhow::Result<Optio
     let script = setup.files.iter().find(|it| it.path.ends_with(bootstrap_data::SCRIPT_NAME));
     let commands =
         script.map_or_else(|| shell(&setup.commands), |it| it.content.expose_str().unwrap().into());
-    (commands, stamp(&spec.config.cluster_config().unwrap(), &setup))
+    (commands, fingerprint(&spec.config.cluster_config().unwrap(), &setup))
 }
 
 #[test]
@@ -37,10 +37,10 @@ fn in_each_format_the_api_server_gets_its_files_between_install_and_start() {
     let mut ring = pki::Keyring::plain();
     ring.add([1; 32], 1);
     for format in ["script", "commands", "ignition", "variables"] {
-        let (commands, stamp) = rendered(format, ring.data()[0].1.clone());
+        let (commands, fingerprint) = rendered(format, ring.data()[0].1.clone());
         let order = ["install controller", &format!("chmod 600 '{PATH}' && chown "), "chown -R", "k0s start"];
         assert!(order.map(|it| commands.find(it).expect(it)).is_sorted(), "{commands}");
-        assert_eq!(stamp.unwrap(), Some(ring.fact().stamp()));
+        assert_eq!(fingerprint.unwrap(), Some(ring.fact().fingerprint()));
     }
 }
 

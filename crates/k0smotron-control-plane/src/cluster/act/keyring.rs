@@ -16,12 +16,12 @@ impl Actor<'_> {
 
     /// Adds exactly the keys that the name of this config Secret stands for.
     pub(super) async fn add_keyring(&self, config: &mut DynamicObject) -> anyhow::Result<()> {
-        let Some(stamp) = &self.desired.keys else { return Ok(()) };
+        let Some(fingerprint) = &self.desired.keys else { return Ok(()) };
         let metadata = &self.desired.metadata;
         let ring =
             encryption::read(self.hosted.context.client(), &metadata.namespace, &metadata.name).await?;
         let ring = ring
-            .filter(|it| it.fact().stamp() == *stamp)
+            .filter(|it| it.fact().fingerprint() == *fingerprint)
             .context("the encryption keys have changed meanwhile")?;
         // Pods mount only the first, but with both a lost key Secret can be created again.
         for (entry, text) in ring.data() {

@@ -234,7 +234,7 @@ pub fn revision(
     parts.extend(desired.restart_at().0.map(|at| json!(at)));
     parts.extend(desired.runs_nats().then(|| json!(nats::config(desired))));
     parts.extend(desired.spec.audit_policy());
-    parts.extend(desired.keys.as_ref().map(|stamp| json!({"keys": stamp})));
+    parts.extend(desired.keys.as_ref().map(|fingerprint| json!({"keys": fingerprint})));
     Ok(digest(&json!(parts))[..2 * REVISION_BYTES].to_owned())
 }
 

@@ -11,8 +11,8 @@ use crate::cluster::model::desired::Desired;
 pub const KEYS: &str = "k0smotron.io/encryption-keys";
 
 pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
-    let Some(stamp) = &desired.keys else { return };
-    template["metadata"]["annotations"][KEYS] = json!(stamp);
+    let Some(fingerprint) = &desired.keys else { return };
+    template["metadata"]["annotations"][KEYS] = json!(fingerprint);
     add_config_file(template, Keyring::CONFIG, KEYRING_IN_POD);
 }
 
@@ -29,6 +29,6 @@ pub(super) fn add_config_file(template: &mut Value, key: &str, path: &str) {
 }
 
 /// The stamp of a pod template.
-pub fn stamp(template: &Value) -> &str {
+pub fn fingerprint(template: &Value) -> &str {
     template["metadata"]["annotations"][KEYS].as_str().unwrap_or(Keyring::PLAIN)
 }

@@ -14,7 +14,7 @@ use crate::cluster::model::desired::Desired;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::inventory::is_config_revision;
-use crate::cluster::objects::keyring::{KEYS, stamp};
+use crate::cluster::objects::keyring::{KEYS, fingerprint};
 use crate::cluster::rules::mode;
 
 /// The wanted generation. The last valid spec may be older than the keys.
@@ -109,24 +109,25 @@ fn servers(observed: &Observed) -> Vec<Server> {
     let set = observed.control_plane.as_ref().map(|set| Server {
         name: format!("StatefulSet {}", set.name),
         uid: set.uid.clone(),
-        stamp: stamp(&set.fact.template()).to_owned(),
+        fingerprint: fingerprint(&set.fact.template()).to_owned(),
         is_ready: set.fact.current && count(observed.pods.len()) == set.fact.replicas,
     });
     // One without pods gets the present keys when it wakes up, and only tells which key has written the data.
     let is_history = |set: &Server| {
-        let is_known = |ring: &pki::KeyringFact| ring.names.iter().any(|name| set.stamp.starts_with(name));
+        let is_known =
+            |ring: &pki::KeyringFact| ring.names.iter().any(|name| set.fingerprint.starts_with(name));
         let is_restored = matches!(observed.data_phase(), DataPhase::Replacing | DataPhase::Starting);
         hibernation::is_stopped(observed) && (is_restored || observed.keyring().is_some_and(is_known))
     };
     let pods = observed.pods.iter().map(|pod| Server {
         name: format!("pod {}", pod.name),
         uid: pod.uid.clone(),
-        stamp: pod.annotation(KEYS).unwrap_or(Keyring::PLAIN).to_owned(),
+        fingerprint: pod.annotation(KEYS).unwrap_or(Keyring::PLAIN).to_owned(),
         is_ready: pod.fact.ready_since.is_some() && !pod.deleting,
     });
     // A cluster that was created on encrypted data without its keys never serves, until the user brings them.
     let counts = |it: &Server| {
-        observed.has_served() || observed.keyring().is_none_or(|ring| ring.agrees_with(&it.stamp))
+        observed.has_served() || observed.keyring().is_none_or(|ring| ring.agrees_with(&it.fingerprint))
     };
     pods.chain(set.filter(|set| !is_history(set))).filter(counts).collect()
 }
@@ -134,11 +135,10 @@ fn servers(observed: &Observed) -> Vec<Server> {
 /// Whether pods of this template can read all data, and write only what others can read.
 pub fn allows(observed: &Observed, template: &Value) -> bool {
     match observed.keyring() {
-        Some(ring) => ring.is_readable_with(stamp(template)) && ring.agrees_with(stamp(template)),
-        None => observed
-            .control_plane
-            .as_ref()
-            .is_none_or(|set| !had_keys(observed) || stamp(&set.fact.template()) == stamp(template)),
+        Some(ring) => ring.is_readable_with(fingerprint(template)) && ring.agrees_with(fingerprint(template)),
+        None => observed.control_plane.as_ref().is_none_or(|set| {
+            !had_keys(observed) || fingerprint(&set.fact.template()) == fingerprint(template)
+        }),
     }
 }
 

@@ -87,7 +87,7 @@ pub fn desired(observed: &Observed) -> Result<Desired<'_>, Vec<ValidationError>>
         .annotations
         .extend(observed.placement.user.map(|user| (restricted::POD_USER.to_owned(), user.to_string())));
     let mut desired = Desired::of(metadata, &observed.spec, &running, &observed.operator)?;
-    desired.keys = observed.keyring().map(pki::KeyringFact::stamp);
+    desired.keys = observed.keyring().map(pki::KeyringFact::fingerprint);
     desired.mark_id = marks::id(observed);
     let mut errors = changed_network(observed, &desired).unwrap_or_default();
     errors.extend(volumes::replaced(observed, &desired));

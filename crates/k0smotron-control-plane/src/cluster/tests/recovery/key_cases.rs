@@ -112,7 +112,7 @@ fn the_right_keys_replace_those_with_which_a_cluster_has_never_served() {
         observed.secrets.push(named(&observed, "one-encryption", fact));
         observed = reconciled(observed);
         assert!(condition(&plan(&observed), TYPE).message.ends_with("latest Secret one-encryption"));
-        assert!(observed.control_plane.as_ref().unwrap().fact.template.contains(&ring.stamp()));
+        assert!(observed.control_plane.as_ref().unwrap().fact.template.contains(&ring.fingerprint()));
     }
 }
 

@@ -13,7 +13,7 @@ use crate::cluster::act::Action;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{Object, PodFact, SecretFact};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::keyring::{KEYS, stamp};
+use crate::cluster::objects::keyring::{KEYS, fingerprint};
 use crate::cluster::plan::plan;
 use crate::cluster::rules::rotation;
 
@@ -120,7 +120,7 @@ impl KeyWorld {
         let observed = &mut self.world.observed;
         for pod in observed.pods.iter_mut().filter(|pod| !known.contains(&pod.uid)) {
             let set = &observed.control_plane.as_ref().unwrap().fact;
-            pod.annotations.insert(KEYS.into(), stamp(&set.template()).into());
+            pod.annotations.insert(KEYS.into(), fingerprint(&set.template()).into());
         }
         self.needed.extend(self.writers());
         let reads = |pod| self.needed.iter().all(|name| keys_of(pod).any(|it| it == name));

@@ -10,7 +10,7 @@ use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::keyring::{KEYS, stamp};
+use crate::cluster::objects::keyring::{KEYS, fingerprint};
 use crate::cluster::plan::ClusterPlan;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl Bug {
                 for pod in
                     observed.pods.iter_mut().filter(|pod| observed.placement.stranded_since(pod).is_some())
                 {
-                    pod.annotations.insert(KEYS.into(), stamp(&set.fact.template()).into());
+                    pod.annotations.insert(KEYS.into(), fingerprint(&set.fact.template()).into());
                     (pod.fact.revision, pod.fact.ready_since) =
                         (set.fact.update_revision.clone(), pod.created);
                 }

@@ -23,9 +23,9 @@ impl World {
         for _ in 0..6 {
             self.pass(ROTATION_SECONDS / 6);
             // No rollout begins while a member is down, but a pod that is deleted gets the new keys.
-            let stamp = self.keyring.as_ref().unwrap().fact().stamp();
+            let fingerprint = self.keyring.as_ref().unwrap().fact().fingerprint();
             if !self.dead_nodes.is_empty()
-                && self.api.pods.iter().any(|pod| pod.annotation(KEYS) != Some(&stamp))
+                && self.api.pods.iter().any(|pod| pod.annotation(KEYS) != Some(&fingerprint))
             {
                 self.happens(Event::DeletePod(0));
             }

@@ -10,7 +10,7 @@ use super::world::World;
 use crate::cluster::model::facts::{
     Object, PodFact, PvcFact, StatefulSetFact, config_secret, main_container,
 };
-use crate::cluster::objects::keyring::{KEYS, stamp};
+use crate::cluster::objects::keyring::{KEYS, fingerprint};
 
 /// A flag with this word makes a container exit, an image with it cannot be pulled, and a storage class of this name has no volumes.
 pub const TYPO: &str = "mistyped";
@@ -235,7 +235,7 @@ impl World {
             ..PodFact::default()
         };
         let mut pod = self.new_object(name, fact);
-        pod.annotations.insert(KEYS.into(), stamp(template).into());
+        pod.annotations.insert(KEYS.into(), fingerprint(template).into());
         let process = Process {
             memory: memory(spec),
             crashes: set.fact.template.contains(TYPO),
