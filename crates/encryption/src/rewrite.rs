@@ -9,7 +9,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
-use reconcile::{Key, clock, without_permit};
+use reconcile::{Key, clock, without_slot};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use workload::{PushFailure, Reach, WorkloadCluster};
@@ -53,7 +53,7 @@ impl Rewrites {
         let former = Some(self.observe(who)).filter(|it| it.pass == pass).unwrap_or_default();
         let mut progress =
             Progress { pass: pass.to_owned(), next_page: former.next_page, ..Progress::default() };
-        if let Err(why) = without_permit(Box::pin(turn(workload, &mut progress))).await {
+        if let Err(why) = without_slot(Box::pin(turn(workload, &mut progress))).await {
             let message = format!(
                 "{why}; if an admission webhook refuses the write, repair it, and if the Secret's namespace \
                  is missing, create it again"

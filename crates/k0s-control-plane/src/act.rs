@@ -153,7 +153,7 @@ async fn remove_stray(
     let request = workload.request_removal(&name, peer).await.required()?;
     let mut is_listed = true;
     for _ in 0..LOOKS {
-        reconcile::without_permit(reconcile::clock::sleep(Duration::from_secs(1))).await;
+        reconcile::without_slot(reconcile::clock::sleep(Duration::from_secs(1))).await;
         let list = joins::agreed_list(controller, observed, members).await;
         is_listed = list.is_none_or(|all| all.iter().any(|it| it.id == peer.id));
         if !is_listed {

@@ -25,7 +25,7 @@ use crate::field_manager::FieldManager;
 use crate::owned::{Digest, Part};
 use crate::pairs::Pairs;
 use crate::stored::Stored;
-use crate::{Missing, clock, without_permit};
+use crate::{Missing, clock, without_slot};
 use budget::{Budget, Share};
 use entries::Entries;
 use index::Index;
@@ -210,7 +210,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         let mut listed = self.listed();
         if *listed.borrow() != Listed::Yes {
             let filled = async { listed.wait_for(|listed| *listed == Listed::Yes).await.is_ok() };
-            let _ = without_permit(tokio::time::timeout(timeout, filled)).await;
+            let _ = without_slot(tokio::time::timeout(timeout, filled)).await;
         }
         Missing::unless_listed(self).map_or(Ok(()), Err)
     }

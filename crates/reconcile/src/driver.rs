@@ -32,9 +32,9 @@ use crate::expected::{self, Expected};
 use crate::lasting::Lasting;
 use crate::metrics::Outcome;
 use crate::pause;
-use crate::permit::with_permit;
 use crate::progress::{self, Progress};
 use crate::queue::{Lane, Queue};
+use crate::slot::with_slot;
 use crate::triggers::{Triggered, Triggers};
 use crate::writer::{Applied, Writer};
 
@@ -44,8 +44,8 @@ const DEBOUNCE: Duration = Duration::from_millis(10);
 /// How often this time is doubled, once for each failure of the object. It grows to 1.28 s, which is still soon after a
 /// user has removed the cause.
 const DEBOUNCE_DOUBLINGS: u32 = 7;
-/// One in so many permits is kept for repairs, which would otherwise wait until a long reconcile ends.
-const PERMITS_PER_RESERVED: usize = 4;
+/// One in so many slots is kept for repairs, which would otherwise wait until a long reconcile ends.
+const SLOTS_PER_RESERVED: usize = 4;
 /// The delay after a decision that was based on outdated caches. It is doubled each time until they are current.
 const RETRY_OUTDATED: Duration = Duration::from_millis(200);
 /// The delay after a failure. The first time is doubled after each further failure, up to the second.
@@ -122,8 +122,8 @@ pub async fn run<C: Controller>(
     context.metrics().controller_runs(C::NAME, concurrency, driver.queue.clone());
     context.runs(C::NAME, C::IS_AWAITED);
 
-    let reserved = concurrency / PERMITS_PER_RESERVED;
-    let [reserved, permits] = [reserved, concurrency.max(1) - reserved].map(|n| Arc::new(Semaphore::new(n)));
+    let reserved = concurrency / SLOTS_PER_RESERVED;
+    let [reserved, slots] = [reserved, concurrency.max(1) - reserved].map(|n| Arc::new(Semaphore::new(n)));
     let mut reconciles = tokio::task::JoinSet::new();
     loop {
         tokio::select! {
@@ -135,7 +135,7 @@ pub async fn run<C: Controller>(
             },
             Some(_) = reconciles.join_next() => {}
             Some(next) = driver.next(&reserved, Lane::Repair) => drop(reconciles.spawn(next)),
-            Some(next) = driver.next(&permits, Lane::Backlog) => drop(reconciles.spawn(next)),
+            Some(next) = driver.next(&slots, Lane::Backlog) => drop(reconciles.spawn(next)),
         }
     }
     let finished = async { while reconciles.join_next().await.is_some() {} };
@@ -148,21 +148,21 @@ pub async fn run<C: Controller>(
 }
 
 impl<C: Controller> Driver<C> {
-    /// Waits for an object in a lane up to `last` and for a permit, and returns its reconcile.
+    /// Waits for an object in a lane up to `last` and for a slot, and returns its reconcile.
     ///
-    /// The object is chosen only when there is a permit, because another one may have become more urgent while this
-    /// waited. While no object is due no permit is taken, because a reconcile that has got an answer may need it.
+    /// The object is chosen only when there is a slot, because another one may have become more urgent while this
+    /// waited. While no object is due no slot is taken, because a reconcile that has got an answer may need it.
     async fn next(
         self: &Arc<Self>,
-        permits: &Arc<Semaphore>,
+        slots: &Arc<Semaphore>,
         last: Lane,
     ) -> Option<impl Future<Output = ()> + use<C>> {
         loop {
             self.queue.due(last).await;
             // The semaphore is never closed, so there is no error.
-            let permit = permits.clone().acquire_owned().await.ok()?;
+            let slot = slots.clone().acquire_owned().await.ok()?;
             if let Some((key, due)) = self.queue.take(last) {
-                return Some(self.clone().process(key, due, permit));
+                return Some(self.clone().process(key, due, slot));
             }
         }
     }
@@ -219,16 +219,16 @@ impl<C: Controller> Driver<C> {
         }
     }
 
-    /// Reconciles one object, in a task of its own, so that a panic ends only this reconcile. The permit is then free
+    /// Reconciles one object, in a task of its own, so that a panic ends only this reconcile. The slot is then free
     /// for others, but the next reconcile of this object begins only when the caches show what was written.
-    async fn process(self: Arc<Self>, key: Key, due: Instant, permit: OwnedSemaphorePermit) {
+    async fn process(self: Arc<Self>, key: Key, due: Instant, slot: OwnedSemaphorePermit) {
         let metrics = self.context.metrics();
         let started = metrics.reconcile_started(C::NAME, &key, due);
         let span = tracing::info_span!("reconcile", controller = C::NAME, controllerKind = %self.resource.kind,
             namespace = key.namespace, name = key.name, reconcileID = format!("{:016x}", clock::seed()));
         let task = AbortOnDropHandle::new(tokio::spawn({
             let (driver, key) = (self.clone(), key.clone());
-            with_permit(permit, async move { driver.reconcile(&key).await }).instrument(span)
+            with_slot(slot, async move { driver.reconcile(&key).await }).instrument(span)
         }));
         let (outcome, expected) = if let Ok(done) = task.await {
             done

@@ -11,7 +11,7 @@ use tokio::sync::{broadcast, watch};
 
 use crate::cache::{AnyCache as _, Cache, Listed};
 use crate::referred::Changed;
-use crate::{Context, Key, Missing, clock, without_permit};
+use crate::{Context, Key, Missing, clock, without_slot};
 
 /// How long after the start reads wait for the first lists. Otherwise every restart of the manager would briefly report
 /// that the kind is missing.
@@ -123,7 +123,7 @@ impl<F: Clone + Send + Sync + 'static> OptionalKind<F> {
     pub async fn listed(&self) -> Served<F> {
         if matches!(self.now(), Served::Pending) {
             let mut served = self.served.clone();
-            without_permit(async {
+            without_slot(async {
                 tokio::select! {
                     _ = served.wait_for(|served| !matches!(served, Served::Pending)) => {}
                     () = clock::sleep(FIRST_LIST.saturating_sub(self.started.elapsed())) => {}

@@ -16,7 +16,7 @@ use kube::core::GroupVersionKind;
 use tokio::sync::broadcast;
 
 use crate::cache::{AnyCache as _, Cache, Listed};
-use crate::{Change, Context, Entry, Key, Missing, Reads, Reconcile, clock, without_permit};
+use crate::{Change, Context, Entry, Key, Missing, Reads, Reconcile, clock, without_slot};
 
 /// How long after the start of a watch reads wait for its list. Otherwise every restart of the manager would briefly
 /// report all these objects as unknown.
@@ -168,7 +168,7 @@ async fn first_list<F: Clone + Send + Sync + 'static>(
 ) -> Result<(), Option<String>> {
     let mut listed = cache.listed();
     if *listed.borrow() == Listed::No(None) {
-        without_permit(async {
+        without_slot(async {
             tokio::select! {
                 _ = listed.changed() => {}
                 () = clock::sleep(FIRST_LIST.saturating_sub(started.elapsed())) => {}

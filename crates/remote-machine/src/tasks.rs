@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::records::survey::Answer;
 use jiff::Timestamp;
-use reconcile::{Key, clock, with_permit};
+use reconcile::{Key, clock, with_slot};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
@@ -220,7 +220,7 @@ impl Tasks {
             let whole = async {
                 // The permits are never closed, so there is no error.
                 let permit = permits.acquire_owned().await.ok()?;
-                Some(with_permit(permit, future).await)
+                Some(with_slot(permit, future).await)
             };
             // If it is cancelled, the future is dropped, which closes the connection.
             if let Some(Some(result)) = cancel.run_until_cancelled(whole).await {

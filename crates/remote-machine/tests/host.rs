@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bootstrap_data::{Argv, Command, File, Permissions, Phase, ScriptOptions, Step, with_bootstrap_script};
-use reconcile::with_permit;
+use reconcile::with_slot;
 use remote_machine::data::Payload;
 use remote_machine::failure::Reason;
 use remote_machine::host::{Access, CleanUp, CleanedUp, Job, Progress, clean_up, log_in, provision};
@@ -295,7 +295,7 @@ async fn r10_the_time_limit_of_a_clean_up_does_not_include_waiting_for_work_on_o
         tokio::time::sleep(limit + Duration::from_secs(1)).await;
     };
     // The others come first, so they get the permit as soon as the clean-up returns it.
-    let clean_up = with_permit(permit, clean_up(&access, &job));
+    let clean_up = with_slot(permit, clean_up(&access, &job));
     let ((), cleaned) = tokio::join!(others, clean_up);
     assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { .. })), "{cleaned:?}");
 }

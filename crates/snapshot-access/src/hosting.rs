@@ -7,7 +7,7 @@ use k8s_openapi::api::authorization::v1::{
 };
 use kube::Api;
 use kube::api::PostParams;
-use reconcile::{Context, without_permit};
+use reconcile::{Context, without_slot};
 
 use crate::Snapshots;
 use crate::jobs::{self, FIRST_LIST};
@@ -26,7 +26,7 @@ impl Snapshots {
     pub async fn missing_right_to_watch(&self) -> Option<String> {
         let is_listed = async || self.jobs.filled(Duration::ZERO).await.is_ok();
         if !is_listed().await {
-            without_permit(tokio::time::timeout(FIRST_LIST, self.of_jobs.synced_or_refused())).await.ok()?;
+            without_slot(tokio::time::timeout(FIRST_LIST, self.of_jobs.synced_or_refused())).await.ok()?;
         }
         if is_listed().await && self.of_jobs.refused_watch().is_none() {
             return None;
@@ -61,7 +61,7 @@ impl Snapshots {
             let spec = SelfSubjectAccessReviewSpec { resource_attributes, non_resource_attributes: None };
             let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
             let (api, how) = (Api::all(self.of_jobs.client().clone()), PostParams::default());
-            if !without_permit(api.create(&how, &review)).await.ok()?.status?.allowed {
+            if !without_slot(api.create(&how, &review)).await.ok()?.status?.allowed {
                 let scope = namespace.map_or("all namespaces".to_owned(), |it| format!("namespace {it}"));
                 return Some(format!(
                     "the user of the hosting kubeconfig may not {verb} {resource} in {scope}; apply \

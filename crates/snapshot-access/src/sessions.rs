@@ -15,7 +15,7 @@ use k8s_openapi::api::authentication::v1::{TokenRequest, TokenRequestSpec, Token
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::api::PostParams;
 use kube::{Api, Client, ResourceExt as _};
-use reconcile::{clock, for_users, without_permit};
+use reconcile::{clock, for_users, without_slot};
 use snapshot_format::{Hidden, NoSession, Role, Session, Store};
 
 use crate::{Snapshots, Sts};
@@ -71,7 +71,7 @@ struct Sessions {
 
 impl Sessions {
     async fn of(&self, client: &Client, namespace: &str, role: &Role) -> Result<Session, String> {
-        without_permit(Box::pin(self.known_or_new(client, namespace, role))).await
+        without_slot(Box::pin(self.known_or_new(client, namespace, role))).await
     }
 
     async fn known_or_new(&self, client: &Client, namespace: &str, role: &Role) -> Result<Session, String> {

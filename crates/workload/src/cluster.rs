@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use k8s_openapi::api::core::v1::{Namespace, Node};
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, Client};
-use reconcile::{FieldManager, Key, clock, without_permit};
+use reconcile::{FieldManager, Key, clock, without_slot};
 use serde_json::{Value, json};
 
 use crate::connect::TIMEOUT;
@@ -155,7 +155,7 @@ impl WorkloadCluster {
                 () = clock::sleep(timeout) => None,
             }
         });
-        match without_permit(answer).await {
+        match without_slot(answer).await {
             Some(Ok(answer)) => {
                 self.state().health = Health::Answers;
                 Reach::Yes(answer)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use reconcile::without_permit;
+use reconcile::without_slot;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
@@ -56,11 +56,11 @@ pub(crate) async fn over(
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(algorithms)))
         .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).with_context(|| format!("host name {host}"))?;
-    let Ok(Ok(stream)) = without_permit(timeout(TIMEOUT, connect)).await else {
+    let Ok(Ok(stream)) = without_slot(timeout(TIMEOUT, connect)).await else {
         return Ok(Handshake::Unreachable);
     };
     let connect = Box::pin(TlsConnector::from(Arc::new(config)).connect(name, stream));
-    let Ok(Ok(stream)) = without_permit(timeout(TIMEOUT, connect)).await else {
+    let Ok(Ok(stream)) = without_slot(timeout(TIMEOUT, connect)).await else {
         return Ok(Handshake::Broken);
     };
     let Some([leaf, intermediates @ ..]) = stream.get_ref().1.peer_certificates() else {

@@ -20,7 +20,7 @@ pub async fn first_join_api(servers: &[String], ca: &[u8]) -> Option<String> {
     for server in servers {
         answers.push_back(ask(server, ca));
     }
-    reconcile::without_permit(async {
+    reconcile::without_slot(async {
         while let Some(answer) = answers.next().await {
             if answer.is_some() {
                 return answer;

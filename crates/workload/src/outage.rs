@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use kube::client::Body;
-use reconcile::without_permit;
+use reconcile::without_slot;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -23,7 +23,7 @@ impl WorkloadCluster {
             self.client().send(request).await.ok()?.into_body().collect_bytes().await.ok()
         };
         let checks =
-            without_permit(Box::pin(timeout(TIMEOUT, checks))).await.ok().flatten().unwrap_or_default();
+            without_slot(Box::pin(timeout(TIMEOUT, checks))).await.ok().flatten().unwrap_or_default();
         String::from_utf8_lossy(&checks).lines().any(|check| check.starts_with("[-]etcd"))
     }
 }
@@ -33,5 +33,5 @@ pub async fn etcd_listens(hosts: &[IpAddr]) -> Vec<bool> {
     let each = hosts.iter().map(async |host| {
         matches!(timeout(TIMEOUT, TcpStream::connect(SocketAddr::new(*host, PEER_PORT))).await, Ok(Ok(_)))
     });
-    without_permit(futures::future::join_all(each)).await
+    without_slot(futures::future::join_all(each)).await
 }

@@ -36,7 +36,7 @@ pub async fn etcd_peers(hosts: &[IpAddr], ca: &Ca, now: Timestamp) -> Vec<Option
     let each = hosts.iter().map(async |host| {
         tokio::time::timeout(TIMEOUT, Box::pin(ask(SocketAddr::new(*host, PEER_PORT), ca, now))).await.ok()?
     });
-    reconcile::without_permit(futures::future::join_all(each)).await
+    reconcile::without_slot(futures::future::join_all(each)).await
 }
 
 async fn ask(address: SocketAddr, ca: &Ca, now: Timestamp) -> Option<Vec<PeerFact>> {

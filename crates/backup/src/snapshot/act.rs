@@ -13,7 +13,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Resource as _, ResourceExt as _};
 use pki::Keyring;
-use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value, without_permit};
+use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value, without_slot};
 use serde_json::{Value, json};
 use snapshot_access::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
@@ -50,7 +50,7 @@ pub(super) async fn act(
 ) -> anyhow::Result<bool> {
     let actor = Actor { taker, reconcile, observed, namespace: &reconcile.key.namespace };
     let (work, is_elsewhere) = (Box::pin(actor.act(action)), observed.hosting.is_some());
-    let result = if is_elsewhere { without_permit(work).await } else { work.await };
+    let result = if is_elsewhere { without_slot(work).await } else { work.await };
     match result
         .as_ref()
         .err()

@@ -14,7 +14,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::ListParams;
 use kube::core::NamespaceResourceScope;
 use kube::{Api, Resource};
-use reconcile::{Context, Reconcile, without_permit};
+use reconcile::{Context, Reconcile, without_slot};
 use serde::de::DeserializeOwned;
 use snapshot_access::{ControlPlane, JobState};
 use snapshot_jobs::Outcome;
@@ -218,7 +218,7 @@ where
 {
     let api = Api::<K>::namespaced(place.client().clone(), &subject.namespace);
     // A hosting cluster may not answer.
-    let found = without_permit(api.list(&ListParams::default().labels(labels))).await;
+    let found = without_slot(api.list(&ListParams::default().labels(labels))).await;
     Ok(found
         .with_context(|| format!("cannot list the {} of cluster {}", K::plural(&()), subject.cluster))?
         .items)

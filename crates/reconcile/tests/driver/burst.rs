@@ -9,7 +9,7 @@ use testbed::faults::{Fault, FaultHandle, Rule};
 use super::toy::{Toy, ToySpec};
 use super::world::{World, eventually, quiet, start_with};
 
-/// Deletes the ConfigMap of a settled Toy while new ones occupy the permits, and waits for its repair. The first write for
+/// Deletes the ConfigMap of a settled Toy while new ones occupy the slots, and waits for its repair. The first write for
 /// each new Toy hangs so long. Returns how many of these writes have begun by then.
 async fn begun_before_a_repair(namespace: &str, concurrency: usize, hangs: Duration) -> Result<u64> {
     let world = World::new().await?;
@@ -41,7 +41,7 @@ async fn p42_a_repair_overtakes_new_objects() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p42_new_objects_leave_a_permit_for_repairs() -> Result<()> {
+async fn p42_new_objects_leave_a_slot_for_repairs() -> Result<()> {
     assert_eq!(begun_before_a_repair("reserved", 4, Duration::from_mins(10)).await?, 3);
     Ok(())
 }

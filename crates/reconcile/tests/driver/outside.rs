@@ -26,7 +26,7 @@ impl Controller for Asking {
     const FINALIZER: Option<&'static str> = None;
 
     async fn observe(&self, reconcile: &Reconcile<Toy>) -> Result<usize> {
-        reconcile::without_permit(tokio::time::sleep(ANSWER)).await;
+        reconcile::without_slot(tokio::time::sleep(ANSWER)).await;
         Ok(reconcile.object.spec.copies)
     }
 
@@ -40,7 +40,7 @@ impl Controller for Asking {
     }
 }
 
-/// There is a single permit, which the reconcile returns while it waits.
+/// There is a single slot, which the reconcile returns while it waits.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_reconcile_that_has_its_answer_goes_on_although_nothing_else_is_due() -> Result<()> {
     let world = World::new().await?;

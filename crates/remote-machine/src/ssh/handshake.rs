@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use reconcile::{clock, without_permit};
+use reconcile::{clock, without_slot};
 use russh::client::{self, AuthResult, Handle};
 use russh::keys::{Algorithm, HashAlg, PrivateKeyWithHashAlg, PublicKeyOrCertificate};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
@@ -138,7 +138,7 @@ pub(super) async fn greet(
     host_keys: &'static [Algorithm],
 ) -> Result<(Handle<Guard>, String), Failure> {
     let began = clock::instant();
-    let mut socket = without_permit(reach(target)).await?;
+    let mut socket = without_slot(reach(target)).await?;
     if began.elapsed() > FRESH {
         socket = reach(target).await?;
     }

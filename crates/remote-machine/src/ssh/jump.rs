@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use futures::FutureExt as _;
-use reconcile::without_permit;
+use reconcile::without_slot;
 use russh::client::Handle;
 use russh::{ChannelOpenFailure, Disconnect};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -51,7 +51,7 @@ pub async fn fingerprint_of_jump_host(target: &Target) -> Result<String, Failure
         let _ = handle.disconnect(Disconnect::ByApplication, "", "en").await;
         Ok(fingerprint)
     };
-    without_permit(FINGERPRINTS.once(target, ask.boxed())).await
+    without_slot(FINGERPRINTS.once(target, ask.boxed())).await
 }
 
 async fn turn(jump: &Target) -> Option<OwnedSemaphorePermit> {

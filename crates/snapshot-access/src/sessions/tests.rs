@@ -172,6 +172,6 @@ async fn a_silent_sts_holds_up_no_other_reconcile_and_is_given_up() {
         manager.world().is_silent = false;
         manager.session("b", "arn:1").await.unwrap();
     };
-    let (answer, ()) = tokio::join!(reconcile::with_permit(permit, manager.session("a", "arn:1")), other);
+    let (answer, ()) = tokio::join!(reconcile::with_slot(permit, manager.session("a", "arn:1")), other);
     assert!(answer.unwrap_err().contains("no answer within 10s"));
 }

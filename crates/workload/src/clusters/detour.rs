@@ -8,7 +8,7 @@ use futures::stream::FuturesUnordered;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
-use reconcile::{Key, without_permit};
+use reconcile::{Key, without_slot};
 
 use super::WorkloadClusters;
 use crate::{KUBE_SYSTEM, Reach, Way, connect};
@@ -35,7 +35,7 @@ impl WorkloadClusters {
         let Some(ByteString(kubeconfig)) = secret.and_then(|it| it.data?.remove("value")) else {
             return Ok(());
         };
-        if let Some(way) = without_permit(Box::pin(self.first_answering(&kubeconfig, controllers))).await {
+        if let Some(way) = without_slot(Box::pin(self.first_answering(&kubeconfig, controllers))).await {
             self.open_with(cluster, &kubeconfig, way).await.required()?;
         }
         Ok(())

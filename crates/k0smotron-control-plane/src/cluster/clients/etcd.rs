@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::client::ClientBuilder;
 use kube::config::AuthInfo;
 use kube::{Api, Client};
-use reconcile::{Fence, without_permit};
+use reconcile::{Fence, without_slot};
 use serde_json::{Value, json};
 use workload::Bounded;
 
@@ -95,7 +95,7 @@ impl Connection {
             base64::engine::general_purpose::STANDARD.encode(bytes)
         };
         let forward = match &identity.remote {
-            Some(pods) => Some(without_permit(Forward::open(pods.clone(), pod.name.clone(), port)).await?),
+            Some(pods) => Some(without_slot(Forward::open(pods.clone(), pod.name.clone(), port)).await?),
             None => None,
         };
         let address = forward.as_ref().map_or_else(|| host_and_port(ip, port), |it| it.address.to_string());
@@ -143,7 +143,7 @@ impl Connection {
             .body(body.to_string().into_bytes())
             .context("cannot build a request to etcd")?;
         let answer = tokio::time::timeout(limit, self.client.request_text(request));
-        match without_permit(answer).await {
+        match without_slot(answer).await {
             Err(_) => bail!("etcd did not answer {path} within {} s", limit.as_secs()),
             Ok(Err(kube::Error::Api(status))) => {
                 bail!("etcd refused {path}: {}", error_message(&status.message))

@@ -1,7 +1,7 @@
 //! The databases of the members of etcd: from time to time, and at each step of a defragmentation.
 
 use futures::future::join_all;
-use reconcile::without_permit;
+use reconcile::without_slot;
 
 use super::Reader;
 use crate::cluster::clients::etcd::Connection;
@@ -36,6 +36,6 @@ impl Reader<'_> {
         };
         let ask =
             async |pod: &Object<PodFact>| Connection::to(pod, &identity).await?.database(&pod.name).await;
-        Ok(without_permit(join_all(pods.iter().map(|pod| ask(pod)))).await.into_iter().flatten().collect())
+        Ok(without_slot(join_all(pods.iter().map(|pod| ask(pod)))).await.into_iter().flatten().collect())
     }
 }

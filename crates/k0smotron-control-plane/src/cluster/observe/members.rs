@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use api::hosted::CertificateType;
 use futures::future::select_ok;
 use k8s_openapi::api::core::v1::Secret;
-use reconcile::{Key, without_permit};
+use reconcile::{Key, without_slot};
 use workload::Reach;
 
 use super::Reader;
@@ -57,7 +57,7 @@ impl Reader<'_> {
         ready.retain(|pod| pod.fact.ready_since.is_some());
         let first = select_ok(ready.iter().map(|pod| Box::pin(ask(pod))));
         let limit = if self.hosted.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
-        Ok(match without_permit(tokio::time::timeout(limit, first)).await {
+        Ok(match without_slot(tokio::time::timeout(limit, first)).await {
             Ok(Ok((members, _))) => Reach::Yes(members),
             Ok(Err(error)) => Reach::No(reconcile::for_users(&error)),
             Err(_) => Reach::No(format!("no member of etcd answered within {} s", limit.as_secs())),

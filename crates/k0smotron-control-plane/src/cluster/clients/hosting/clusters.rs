@@ -10,7 +10,7 @@ use api::HostedCluster;
 use api::hosted::KubeconfigRef;
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
-use reconcile::{Key, Reconcile, Triggered, change_permit};
+use reconcile::{Key, Reconcile, Triggered, change_slot};
 use tokio::sync::mpsc::UnboundedSender;
 use workload::{HostingAccess, References};
 
@@ -96,7 +96,7 @@ impl HostingClusters {
         }
         let Some(connection) = self.connection(&reconcile.key) else { return Ok(Err(Hosting::Connecting)) };
         if matches!(connection.state(), State::Ready(_)) {
-            change_permit(&connection.permits).await;
+            change_slot(&connection.permits).await;
         }
         Ok(match connection.state() {
             State::Connecting | State::OnlyNamespaces => Err(Hosting::Connecting),
