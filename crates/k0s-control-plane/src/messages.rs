@@ -9,7 +9,7 @@ use api::reasons::k0s_control_plane::reconciled as reasons;
 use cluster_api::Reason;
 use cluster_api::conditions::{DELETING, NODE_READY, find};
 use jiff::SignedDuration;
-use membership::{Cause, Members, Record, Role};
+use membership::{Cause, JoinRecord, Members, Role};
 
 pub use outage::lost_quorum;
 pub use steps::{of_step, of_trouble};
@@ -26,7 +26,7 @@ use crate::status::AVAILABLE_AFTER;
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
 
 fn has_just_joined(observed: &Observed, machine: &OwnMachine) -> bool {
-    matches!(machine.record(), Record::Joined(at) if observed.now.duration_since(at) < AVAILABLE_AFTER)
+    matches!(machine.record(), JoinRecord::Joined(at) if observed.now.duration_since(at) < AVAILABLE_AFTER)
 }
 
 pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
@@ -433,7 +433,7 @@ fn blocked_join(observed: &Observed) -> Option<String> {
 
 /// Whether a Machine should have joined by now.
 pub fn is_slow(observed: &Observed, machine: &OwnMachine) -> bool {
-    matches!(machine.record(), Record::Joining(since) if observed.now.duration_since(since) >= SLOW_JOIN)
+    matches!(machine.record(), JoinRecord::Joining(since) if observed.now.duration_since(since) >= SLOW_JOIN)
 }
 
 fn leave_command(address: &str) -> String {

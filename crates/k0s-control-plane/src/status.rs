@@ -24,7 +24,7 @@ use jiff::SignedDuration;
 use k0s::Liveness;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
-use membership::{Cause, Controller, Facts, Members, Record, Role, Strategy};
+use membership::{Cause, Controller, Facts, JoinRecord, Members, Role, Strategy};
 use reconcile::{Condition, Event, PublishWhen};
 
 use crate::model::{Observed, OwnMachine, annotations};
@@ -231,6 +231,6 @@ impl Report<'_> {
             return is_true(machine.object.conditions(), AVAILABLE);
         }
         self.is_ready(machine)
-            && matches!(machine.record(), Record::Joined(at) if self.facts.now.duration_since(at) >= AVAILABLE_AFTER)
+            && matches!(machine.record(), JoinRecord::Joined(at) if self.facts.now.duration_since(at) >= AVAILABLE_AFTER)
     }
 }

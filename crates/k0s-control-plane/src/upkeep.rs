@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::{Resource, ResourceExt};
-use membership::{Facts, Members, Record};
+use membership::{Facts, JoinRecord, Members};
 use reconcile::{Effect, Guard, Next, ObjectId, Tie};
 use serde_json::json;
 use workload::keys;
@@ -82,9 +82,9 @@ fn own_template(observed: &Observed, cluster: &Cluster) -> Option<Effect<Action>
 /// When time alone changes a decision or a message.
 pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let of_messages = facts.machines.iter().map(|machine| match machine.record {
-        Record::Joining(since) => since.checked_add(SLOW_JOIN).ok(),
-        Record::Joined(at) => at.checked_add(AVAILABLE_AFTER).ok(),
-        Record::None | Record::Left => None,
+        JoinRecord::Joining(since) => since.checked_add(SLOW_JOIN).ok(),
+        JoinRecord::Joined(at) => at.checked_add(AVAILABLE_AFTER).ok(),
+        JoinRecord::None | JoinRecord::Left => None,
     });
     let of_rollouts =
         observed.machines.iter().flat_map(|it| up_to_date::rollout_times(observed, it)).map(|(at, _)| at);

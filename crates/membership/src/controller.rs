@@ -6,7 +6,7 @@ use k0s::{
     Signal,
 };
 
-use crate::facts::{Facts, MachineFact, Record, Storage};
+use crate::facts::{Facts, JoinRecord, MachineFact, Storage};
 use crate::step::Cause;
 
 /// The default time for a host to boot, download k0s and join. If it is deleted while it joins, a member may remain that
@@ -69,8 +69,8 @@ impl<'a> Controller<'a> {
             (Some(_), _) => Role::Voter,
             (None, _) if machine.may_join_until().is_some_and(|until| facts.now < until) => Role::Joiner,
             (None, _) if machine.deletion.is_some() && !machine.hook => Role::Former,
-            (None, Record::Left) => Role::Former,
-            (None, Record::Joined(_)) => Role::Voter,
+            (None, JoinRecord::Left) => Role::Former,
+            (None, JoinRecord::Joined(_)) => Role::Voter,
             (None, _) if facts.storage != Storage::Etcd && liveness == Some(Liveness::Fresh) => Role::Voter,
             (None, _) => Role::Joiner,
         };
@@ -134,7 +134,7 @@ impl<'a> Controller<'a> {
 impl MachineFact {
     /// Whether a Machine that has not joined may have asked to.
     pub(crate) fn may_have_asked(&self) -> bool {
-        self.can_join || self.record != Record::None
+        self.can_join || self.record != JoinRecord::None
     }
 
     /// Whether it has been dead or without its host for this long.
@@ -144,7 +144,7 @@ impl MachineFact {
 
     /// Whether it has had its time to join.
     pub fn is_overdue(&self, now: Timestamp) -> bool {
-        matches!(self.record, Record::Joining(since) if now.duration_since(since) >= self.join_timeout)
+        matches!(self.record, JoinRecord::Joining(since) if now.duration_since(since) >= self.join_timeout)
     }
 
     /// Whether its host has given up the join, or it has had its time.
@@ -154,7 +154,7 @@ impl MachineFact {
 
     /// A Machine that was released without having joined goes on trying until its host is stopped.
     pub(crate) fn may_join_until(&self) -> Option<Timestamp> {
-        let (Record::Joining(since), false) = (self.record, self.hook) else { return None };
+        let (JoinRecord::Joining(since), false) = (self.record, self.hook) else { return None };
         self.deletion?.since.max(since.checked_add(self.join_timeout).ok()?).checked_add(SHUTDOWN).ok()
     }
 
@@ -182,9 +182,9 @@ fn member_of<'a>(
     // Hosts and addresses are used again. So a member that has left is not that of a new Machine, and one that votes is
     // not that of a Machine that has left.
     let fits = |member: &&MemberFact| match machine.record {
-        Record::None | Record::Joining(_) => member.joined != Some(false) && machine.hook,
-        Record::Joined(_) => true,
-        Record::Left => member.joined == Some(false),
+        JoinRecord::None | JoinRecord::Joining(_) => member.joined != Some(false) && machine.hook,
+        JoinRecord::Joined(_) => true,
+        JoinRecord::Left => member.joined == Some(false),
     };
     members.iter().find(|member| member.name == machine.name).or_else(|| {
         // A member that we did not name has the name of its host.
@@ -222,6 +222,6 @@ fn has_left(member: &MemberFact, machine: &MachineFact) -> bool {
     member.joined == Some(false)
         && (member.name == machine.name
             || machine.level == LeaveLevel::L3
-            || machine.record == Record::Left
+            || machine.record == JoinRecord::Left
             || member.message == "Member removed from cluster")
 }

@@ -1,7 +1,7 @@
 //! The rules, in order.
 
 use crate::controller::{Controller, Role};
-use crate::facts::{Facts, MachineFact, Record};
+use crate::facts::{Facts, JoinRecord, MachineFact};
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
 use crate::{leave, orphans, repair, restart, rollout, scale, update};
@@ -118,7 +118,7 @@ fn release(facts: &Facts) -> Option<Step> {
 
 /// Whether the cluster would end with this Machine, and no user has confirmed that.
 fn is_last(facts: &Facts, machine: &MachineFact) -> bool {
-    let has_joined = |it: &MachineFact| it.hook && matches!(it.record, Record::Joined(_));
+    let has_joined = |it: &MachineFact| it.hook && matches!(it.record, JoinRecord::Joined(_));
     let stays = |it: &MachineFact| has_joined(it) && !(it.deletion.is_some() && it.skip_leave);
     has_joined(machine) && !machine.discard && !facts.machines.iter().any(stays)
 }
@@ -127,14 +127,16 @@ fn record(facts: &Facts, members: Option<&Members>) -> Option<Step> {
     if facts.retry_join || (!facts.dangling.is_empty() && members.is_some_and(Members::disprove_dangling)) {
         return Some(Step::ClearDangling);
     }
-    let unrecorded =
-        |machine: &MachineFact| machine.hook && matches!(machine.record, Record::None | Record::Joining(_));
+    let unrecorded = |machine: &MachineFact| {
+        machine.hook && matches!(machine.record, JoinRecord::None | JoinRecord::Joining(_))
+    };
     if let Some(members) = members
         && let Some(joined) = members.with_role(Role::Voter).find(|one| unrecorded(one.machine))
     {
         return Some(Step::RecordJoined(joined.name()));
     }
-    let joining = facts.machines.iter().find(|one| one.hook && one.can_join && one.record == Record::None)?;
+    let joining =
+        facts.machines.iter().find(|one| one.hook && one.can_join && one.record == JoinRecord::None)?;
     Some(Step::RecordJoining(joining.name.clone()))
 }
 

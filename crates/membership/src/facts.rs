@@ -158,7 +158,7 @@ pub struct MachineFact {
     /// It has our pre-terminate hook, so its host stays.
     pub hook: bool,
     /// What is recorded on it.
-    pub record: Record,
+    pub record: JoinRecord,
     /// How long it may take to join.
     pub join_timeout: SignedDuration,
     /// It has bootstrap data and may have a host, so it may ask to join at any moment.
@@ -241,7 +241,7 @@ pub struct Deletion {
 
 /// How far a controller has come, by our clock. Users may delete EtcdMembers, so their absence alone proves nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Record {
+pub enum JoinRecord {
     /// Nothing is recorded.
     None,
     /// It has been able to join since this time.

@@ -3,7 +3,7 @@
 use k0s::Liveness;
 
 use crate::controller::{Controller, Role};
-use crate::facts::{Attempt, Facts, MachineFact, Record, Storage};
+use crate::facts::{Attempt, Facts, JoinRecord, MachineFact, Storage};
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
 use crate::strays;
@@ -34,7 +34,7 @@ pub fn without_leave(facts: &Facts, machine: &MachineFact) -> Step {
 }
 
 fn may_have_hidden_member(facts: &Facts, machine: &MachineFact) -> bool {
-    matches!(machine.record, Record::None | Record::Joining(_))
+    matches!(machine.record, JoinRecord::None | JoinRecord::Joining(_))
         && machine.may_have_asked()
         && facts.initialized
         && facts.storage.is_etcd()
@@ -65,7 +65,7 @@ fn finished(members: &Members) -> Option<Step> {
     let mut held =
         members.controllers.iter().filter(|one| one.is_deleting() && one.machine.hook && !one.machine.paused);
     let released = held.find_map(|one| match one.role {
-        Role::Former if one.machine.record != Record::Left => Some(Step::RecordLeft(one.name())),
+        Role::Former if one.machine.record != JoinRecord::Left => Some(Step::RecordLeft(one.name())),
         // The host reads its ControlNode when it shuts down.
         Role::Former if is_signalled(one) => Some(Step::Release(one.name())),
         Role::Former => Some(Step::CleanUp(one.name())),

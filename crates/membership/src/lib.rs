@@ -27,7 +27,7 @@ mod tests;
 pub use controller::{Controller, JOIN_TIMEOUT, Role};
 pub use decide::decide;
 pub use facts::{
-    Attempt, Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Remediation, Storage, Strategy,
+    Attempt, Creating, Deletion, Facts, JoinRecord, Limits, MachineFact, Mark, Remediation, Storage, Strategy,
 };
 pub use orphans::Orphan;
 pub use quorum::Members;

@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use k0s::{CONTROLLER_LEASE_PREFIX, Liveness};
 
 use crate::controller::{Controller, Role};
-use crate::facts::{Facts, Record, Storage};
+use crate::facts::{Facts, JoinRecord, Storage};
 use crate::leave::is_dispensable;
 use crate::quorum::Members;
 use crate::rollout;
@@ -157,7 +157,7 @@ pub fn missed_least<'a>(
 pub fn may_delete(members: &Members, victim: &Controller) -> Result<(), Cause> {
     members.may_leave(victim)?;
     let joins = members.controllers.iter().filter_map(|one| match one.machine.record {
-        Record::Joined(at) => Some((at.checked_add(AFTER_JOIN).ok()?, one)),
+        JoinRecord::Joined(at) => Some((at.checked_add(AFTER_JOIN).ok()?, one)),
         _ => None,
     });
     match joins.max_by_key(|(until, _)| *until) {

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use k0s::Signal;
 
-use crate::facts::{Facts, Record};
+use crate::facts::{Facts, JoinRecord};
 use crate::{repair, rollout, scale, update};
 
 /// All these times, also those that have passed.
@@ -11,9 +11,9 @@ pub fn deadlines(facts: &Facts) -> Vec<Timestamp> {
     let mut all = Vec::new();
     for machine in &facts.machines {
         let of_join = match machine.record {
-            Record::Joining(since) => since.checked_add(machine.join_timeout).ok(),
-            Record::Joined(at) => at.checked_add(scale::AFTER_JOIN).ok(),
-            Record::None | Record::Left => None,
+            JoinRecord::Joining(since) => since.checked_add(machine.join_timeout).ok(),
+            JoinRecord::Joined(at) => at.checked_add(scale::AFTER_JOIN).ok(),
+            JoinRecord::None | JoinRecord::Left => None,
         };
         let of_deletion =
             machine.deletion.and_then(|it| it.since.checked_add(rollout::DELETION_TIMEOUT).ok());

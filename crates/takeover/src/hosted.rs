@@ -21,7 +21,7 @@ pub use pending::{pending_in_control_plane, pending_in_etcd};
 pub use script::{etcd_prologue, prologue};
 pub use shape::{StatefulSetShape, TakeOverBlocker, blocker};
 
-/// Annotation of a StatefulSet that was taken over: a [`Record`]. It stays after the conversion.
+/// Annotation of a StatefulSet that was taken over: a [`TakeOverRecord`]. It stays after the conversion.
 pub const TAKEN_OVER: &str = "k0smotron.io/taken-over";
 /// Annotation of each StatefulSet that we manage: how its pod template was built.
 pub const LAYOUT: &str = "k0smotron.io/template-layout";
@@ -33,7 +33,7 @@ pub const SPEC_HASH: &str = "k0smotron.io/cluster-spec-hash";
 /// What was true of a cluster when it was taken over.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct Record {
+pub struct TakeOverRecord {
     /// When that first happened.
     pub at: Timestamp,
     /// The size of etcd. Go never shrinks it.
@@ -51,7 +51,7 @@ pub struct Record {
     pub proxy_until: Option<Timestamp>,
 }
 
-impl Record {
+impl TakeOverRecord {
     /// Reads the value of [`TAKEN_OVER`].
     pub fn parse(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()

@@ -22,7 +22,7 @@ use workload::KUBE_SYSTEM;
 
 use super::decide::{Action, FOR_SPEC};
 use super::observe::{self, Observed};
-use super::record::{self, Record, Stage};
+use super::record::{self, AttemptRecord, Stage};
 use super::source::Found;
 use super::{Refusal, Taker, hosting, keyring, node_job, remote_etcd};
 use crate::retention;
@@ -121,7 +121,7 @@ impl Actor<'_> {
         }
     }
 
-    async fn begin(&self, record: &Record) -> anyhow::Result<bool> {
+    async fn begin(&self, record: &AttemptRecord) -> anyhow::Result<bool> {
         let identities = self.identities(&record.draft).await?;
         let ring = self.keyring().await?;
         match keyring::check(self.observed, ring.as_ref(), ring.as_ref()) {
@@ -150,7 +150,7 @@ impl Actor<'_> {
     }
 
     /// The checksum and the keys that are sealed for it are recorded in one write.
-    async fn advanced(&self, next: &Record) -> anyhow::Result<Value> {
+    async fn advanced(&self, next: &AttemptRecord) -> anyhow::Result<Value> {
         if next.draft.sha256 == self.record()?.0.draft.sha256 {
             return Ok(next.body());
         }
@@ -319,7 +319,7 @@ impl Actor<'_> {
         .await
     }
 
-    fn record(&self) -> anyhow::Result<&(Record, String)> {
+    fn record(&self) -> anyhow::Result<&(AttemptRecord, String)> {
         self.observed.record.as_ref().context("there is no record")
     }
 

@@ -29,7 +29,7 @@ use workload::Reach;
 
 use super::Refusal;
 use super::observe::Observed;
-use super::record::{Record, Stage};
+use super::record::{AttemptRecord, Stage};
 use super::source::Blocker;
 use crate::retention;
 use crate::subject::State;
@@ -58,10 +58,10 @@ pub enum Step {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     /// Seals the keys, and creates this record.
-    Begin(Box<Record>),
+    Begin(Box<AttemptRecord>),
     StartJob(Stage),
     /// Replaces the record.
-    Advance(Box<Record>),
+    Advance(Box<AttemptRecord>),
     /// Writes `spec.stored`.
     Complete,
     Fail(Refusal),
@@ -119,13 +119,13 @@ pub fn decide(observed: &Observed) -> Step {
 
 /// A gateway that drops the condition spoils the signature, and so does the program in an older `--snapshot-image`. Stores
 /// report that in several ways.
-fn after_failure(observed: &Observed, record: &Record, failure: &Failure) -> Step {
+fn after_failure(observed: &Observed, record: &AttemptRecord, failure: &Failure) -> Step {
     let job = observed.job(record.stage).map(|job| job.uid.clone());
     let may_be_the_condition = record.stage != Stage::ReadBack
         && matches!(failure.cause, Cause::WrongCredentials | Cause::InvalidStore | Cause::AccessDenied);
     match &record.refused_job {
         // This also removes a Job in the workload cluster.
-        None if may_be_the_condition => Step::Act(Action::Advance(Box::new(Record {
+        None if may_be_the_condition => Step::Act(Action::Advance(Box::new(AttemptRecord {
             refused_job: Some(job.unwrap_or_default()),
             ..record.clone()
         }))),
@@ -134,7 +134,7 @@ fn after_failure(observed: &Observed, record: &Record, failure: &Failure) -> Ste
     }
 }
 
-fn advance(record: &Record, report: &Report) -> Step {
+fn advance(record: &AttemptRecord, report: &Report) -> Step {
     let stage = match record.stage {
         Stage::TakeOnNode => Stage::ReadBack,
         Stage::Take | Stage::ReadBack => Stage::StoreManifest,
@@ -146,7 +146,11 @@ fn advance(record: &Record, report: &Report) -> Step {
         etcd_version: report.etcd_version.clone().or_else(|| record.draft.etcd_version.clone()),
         ..record.draft.clone()
     };
-    Step::Act(Action::Advance(Box::new(Record { stage, draft, refused_job: record.refused_job.clone() })))
+    Step::Act(Action::Advance(Box::new(AttemptRecord {
+        stage,
+        draft,
+        refused_job: record.refused_job.clone(),
+    })))
 }
 
 fn upload(observed: &Observed) -> Step {
@@ -220,7 +224,7 @@ fn upload(observed: &Observed) -> Step {
         ..Stored::default()
     };
     let stage = first_stage(&found.source);
-    Step::Act(Action::Begin(Box::new(Record { stage, draft, refused_job: None })))
+    Step::Act(Action::Begin(Box::new(AttemptRecord { stage, draft, refused_job: None })))
 }
 
 fn first_stage(source: &Source) -> Stage {

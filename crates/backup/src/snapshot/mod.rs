@@ -24,7 +24,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use crate::Backups;
 use decide::Action;
 use observe::Observed;
-use record::Record;
+use record::AttemptRecord;
 use slots::Slots;
 
 /// Why a Snapshot fails for good, with cause and remedy.
@@ -43,7 +43,7 @@ struct Taker {
     context: Context,
     backups: Backups,
     all: Cache<Snapshot>,
-    records: Cache<Record>,
+    records: Cache<AttemptRecord>,
     slots: Slots,
 }
 

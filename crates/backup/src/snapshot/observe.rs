@@ -21,7 +21,7 @@ use snapshot_jobs::Outcome;
 use workload::{HostingPlace, Reach};
 
 use super::decide::{Step, decide};
-use super::record::{self, Record, Stage};
+use super::record::{self, AttemptRecord, Stage};
 use super::source::{self, Blocker, Found, Hosted};
 use super::{Taker, hosting, node_job};
 use crate::indexes;
@@ -43,7 +43,7 @@ pub struct Observed {
     /// The Snapshots of its cluster, oldest first.
     pub siblings: Vec<Snapshot>,
     /// The record, and the uid of its Secret.
-    pub record: Option<(Record, String)>,
+    pub record: Option<(AttemptRecord, String)>,
     /// The hosting cluster or why it cannot be used, if the control plane runs in one.
     pub hosting: Option<Result<HostingPlace, Blocker>>,
     /// Its Jobs in the management cluster, or in the hosting cluster.

@@ -21,7 +21,7 @@ const RECORD: &str = "record";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Record {
+pub struct AttemptRecord {
     /// The Job that is due.
     pub stage: Stage,
     /// The future `spec.stored`, without `sealedKeys`. Checksum and size are added after the upload.
@@ -70,7 +70,7 @@ fn own_name(snapshot: &Snapshot, suffix: &str) -> String {
     snapshot_jobs::job_name(&snapshot.name_any(), &format!("{uid:.8}-{suffix}"))
 }
 
-impl Record {
+impl AttemptRecord {
     /// Its part of the Secret.
     pub fn body(&self) -> Value {
         json!({"data": {RECORD: ByteString(json!(self).to_string().into_bytes())}})
@@ -88,7 +88,7 @@ impl Record {
     }
 }
 
-pub fn read(secret: DynamicObject) -> anyhow::Result<Record> {
+pub fn read(secret: DynamicObject) -> anyhow::Result<AttemptRecord> {
     let data = secret.try_parse::<Secret>()?.data.unwrap_or_default();
     Ok(serde_json::from_slice(&data.get(RECORD).context("it has no key record")?.0)?)
 }

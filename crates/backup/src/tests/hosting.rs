@@ -5,7 +5,7 @@ use api::reasons::snapshot::ready::{JOB_FAILED, NOT_CONFIGURED};
 use super::*;
 use crate::snapshot::Refusal;
 use crate::snapshot::decide::{Action, Step, decide};
-use crate::snapshot::record::Record;
+use crate::snapshot::record::AttemptRecord;
 use crate::snapshot::source::Blocker;
 
 const OUTAGE: Blocker = Blocker::NotYet("the hosting cluster cannot be used");
@@ -19,7 +19,7 @@ fn step(observed: &Observed, blocker: Blocker, minute: i64) -> Step {
 }
 
 fn begun(stage: Stage) -> Observed {
-    let record = Record { stage, draft: stored(1).spec.stored.unwrap(), refused_job: None };
+    let record = AttemptRecord { stage, draft: stored(1).spec.stored.unwrap(), refused_job: None };
     Observed { record: Some((record, "uid".into())), ..observed(vec![pending(1)]) }
 }
 

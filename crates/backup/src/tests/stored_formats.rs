@@ -1,7 +1,7 @@
 //! Samples of what managers store. Only add to them.
 
 use super::*;
-use crate::snapshot::record::{self, Record};
+use crate::snapshot::record::{self, AttemptRecord};
 
 const MANIFEST: &str = r#"
 apiVersion: k0smotron.io/v1beta2
@@ -45,7 +45,7 @@ fn the_manifest_of_format_1_is_read_and_written() {
 
 #[test]
 fn a_snapshot_under_way_is_found_again_and_cached_without_its_keys() {
-    let (snapshot, sample) = (pending(1), serde_json::from_str::<Record>(RECORD).unwrap());
+    let (snapshot, sample) = (pending(1), serde_json::from_str::<AttemptRecord>(RECORD).unwrap());
     let secret = sample.secret(&snapshot, "sealed".into());
     assert_eq!([secret.name_any(), sample.stage.job(&snapshot)], ["s1-0123abcd-record", "s1-0123abcd-take"]);
     assert_eq!(secret.data["data"]["sealedKeys"], "c2VhbGVk");

@@ -9,7 +9,7 @@ use workload::Reach;
 use super::*;
 use crate::snapshot::decide::{Action, Step, decide};
 use crate::snapshot::plan::plan;
-use crate::snapshot::record::Record;
+use crate::snapshot::record::AttemptRecord;
 use crate::snapshot::slots::Slots;
 use crate::subject::State;
 
@@ -20,7 +20,7 @@ fn requested() -> Observed {
 fn in_stage(stage: Stage) -> Observed {
     Observed {
         record: Some((
-            Record { stage, draft: stored(1).spec.stored.unwrap(), refused_job: None },
+            AttemptRecord { stage, draft: stored(1).spec.stored.unwrap(), refused_job: None },
             "uid".into(),
         )),
         ..requested()

@@ -19,7 +19,7 @@ use workload::TUNNEL_CLIENT;
 use crate::ControlPlanes;
 use crate::model::Observed;
 use crate::model::annotations::TUNNEL;
-use crate::model::tunnel::{Action, Record};
+use crate::model::tunnel::{Action, TunnelRecord};
 use crate::rules::objects;
 use crate::rules::tunnel::{CLIENT_PAIR, SERVER, SERVER_PAIR, TOKEN, client, decide, for_users, object};
 
@@ -70,11 +70,12 @@ pub async fn act(
 /// The manifest is rendered again only for other settings, so that a new release gives all controllers the same one.
 fn data(
     found: Secret,
-    record: &Record,
+    record: &TunnelRecord,
     may_generate: bool,
     now: Timestamp,
 ) -> anyhow::Result<BTreeMap<String, ByteString>> {
-    let before = found.annotations().get(TUNNEL).and_then(|text| serde_json::from_str::<Record>(text).ok());
+    let before =
+        found.annotations().get(TUNNEL).and_then(|text| serde_json::from_str::<TunnelRecord>(text).ok());
     let kept = found.data.unwrap_or_default();
     let mut data = kept.clone();
     if !data.contains_key(TOKEN) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use api::records::{JOINED_AT, LEFT};
 use jiff::Timestamp;
-use membership::{Record, Remediation};
+use membership::{JoinRecord, Remediation};
 use serde_json::{Value, json};
 
 /// On the control plane: `<name>@<generation>` of the Machine that is being created.
@@ -77,11 +77,11 @@ pub fn dangling(annotations: &Annotations) -> impl Iterator<Item = (&str, &str)>
 }
 
 /// What is recorded on a Machine. An unreadable time still means that it has joined.
-pub fn record(annotations: &Annotations) -> Record {
+pub fn record(annotations: &Annotations) -> JoinRecord {
     match annotations.get(JOINED_AT).map(String::as_str) {
-        Some(LEFT) => Record::Left,
-        Some(time) => Record::Joined(time.parse().unwrap_or_default()),
-        None => time(annotations, JOINING_SINCE).map_or(Record::None, Record::Joining),
+        Some(LEFT) => JoinRecord::Left,
+        Some(time) => JoinRecord::Joined(time.parse().unwrap_or_default()),
+        None => time(annotations, JOINING_SINCE).map_or(JoinRecord::None, JoinRecord::Joining),
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 use k0s::PeerFact;
 use kube::ResourceExt;
-use membership::{Attempt, JOIN_TIMEOUT, Record};
+use membership::{Attempt, JOIN_TIMEOUT, JoinRecord};
 use workload::TokenSecret;
 
 use super::{Observed, OwnMachine, annotations};
@@ -58,12 +58,12 @@ impl Observed {
 
     /// The Machines that may have asked to join a running cluster, and have not joined.
     pub fn joiners(&self) -> impl Iterator<Item = &OwnMachine> {
-        self.machines.iter().filter(|it| self.is_founded() && matches!(it.record(), Record::Joining(_)))
+        self.machines.iter().filter(|it| self.is_founded() && matches!(it.record(), JoinRecord::Joining(_)))
     }
 
     /// Whether its host has given up the join, or it has had its time.
     pub fn has_failed_to_join(&self, machine: &OwnMachine) -> bool {
-        let Record::Joining(since) = machine.record() else { return false };
+        let JoinRecord::Joining(since) = machine.record() else { return false };
         self.is_founded()
             && (self.attempt(machine).has_failed() || self.now.duration_since(since) >= self.join_timeout())
     }

@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use k0s::{ClusterConfig, Version};
 use kube::ResourceExt;
 use kube::api::ApiResource;
-use membership::{Mark, Record};
+use membership::{JoinRecord, Mark};
 use reconcile::{Entry, ObjectId};
 
 use super::annotations;
@@ -119,7 +119,7 @@ impl OwnMachine {
         let check = find(self.object.conditions(), HEALTH_CHECK_SUCCEEDED);
         check.is_some_and(|it| it.reason == "NodeStartupTimeout")
             && !self.has_kubelet()
-            && matches!(self.record(), Record::Joined(_))
+            && matches!(self.record(), JoinRecord::Joined(_))
     }
 
     /// It is deleted and no longer held, so it only waits for the clean-up of its host, which may never end.
@@ -128,10 +128,10 @@ impl OwnMachine {
     }
 
     /// A login or a download may fail for hours and then succeed, so the time to join begins again when k0s is started.
-    pub fn record(&self) -> Record {
+    pub fn record(&self) -> JoinRecord {
         let started = self.infrastructure.as_ref().and_then(|it| it.fact.bootstrapped);
         match (annotations::record(self.object.annotations()), started) {
-            (Record::Joining(since), Some(started)) => Record::Joining(since.max(started)),
+            (JoinRecord::Joining(since), Some(started)) => JoinRecord::Joining(since.max(started)),
             (record, _) => record,
         }
     }
@@ -182,7 +182,7 @@ impl OwnMachine {
     /// Nothing shows that another provider has ever had a host for it. That alone does not prove that there is none.
     pub fn shows_no_host(&self) -> bool {
         !self.is_remote()
-            && matches!(self.record(), Record::None | Record::Joining(_))
+            && matches!(self.record(), JoinRecord::None | JoinRecord::Joining(_))
             && self.object.spec.provider_id.is_none()
             && self.addresses().next().is_none()
             && self.infrastructure.as_ref().is_some_and(|it| !it.fact.shows_host)

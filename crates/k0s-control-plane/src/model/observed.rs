@@ -10,7 +10,7 @@ use cluster_api::{Cluster, Machine, ValidationError};
 use jiff::Timestamp;
 use k0s::{ControlNodeFact, Controllers, Version};
 use kube::ResourceExt;
-use membership::Record;
+use membership::JoinRecord;
 use reconcile::Entry;
 use workload::{PushState, Reach, keys};
 
@@ -157,7 +157,7 @@ impl Observed {
 
     /// The Machines that have joined and not left, also those that were released without a leave.
     pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> + Clone {
-        self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))
+        self.machines.iter().filter(|machine| matches!(machine.record(), JoinRecord::Joined(_)))
     }
 
     /// The voters whose hosts stay.
@@ -181,7 +181,7 @@ impl Observed {
             || self
                 .machines
                 .iter()
-                .any(|machine| matches!(machine.record(), Record::Joined(_) | Record::Left))
+                .any(|machine| matches!(machine.record(), JoinRecord::Joined(_) | JoinRecord::Left))
     }
 
     /// The version that runs, which need not be that of the Machine if k0s was installed before.

@@ -10,12 +10,12 @@ use snapshot_jobs::job_name;
 
 use super::Observed;
 
-/// On the control plane: a [`Record`] as JSON.
+/// On the control plane: a [`RestoreRecord`] as JSON.
 pub const RECORD: &str = "k0smotron.io/restore-record";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Record {
+pub struct RestoreRecord {
     /// How many restores have passed the point of no return.
     pub restores: u32,
     /// The Snapshot from which the present controllers were started.
@@ -62,7 +62,7 @@ pub enum Phase {
     Discarding,
 }
 
-impl Record {
+impl RestoreRecord {
     pub fn of(object: &K0sControlPlane) -> Result<Self, String> {
         let Some(text) = object.annotations().get(RECORD) else { return Ok(Self::default()) };
         let record: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
@@ -101,7 +101,7 @@ impl Run {
 
 #[derive(Clone, Default)]
 pub struct Facts {
-    pub record: Record,
+    pub record: RestoreRecord,
     /// Why the record cannot be read.
     pub unreadable: Option<String>,
     /// The Snapshot that the spec names.
@@ -130,7 +130,7 @@ pub struct Facts {
 impl Facts {
     /// Before anything else is read.
     pub fn of(object: &K0sControlPlane) -> Self {
-        let record = Record::of(object);
+        let record = RestoreRecord::of(object);
         Self { unreadable: record.clone().err(), record: record.unwrap_or_default(), ..Self::default() }
     }
 }

@@ -15,7 +15,7 @@ use workload::{SecretFact, TunnelClients, keys};
 /// `clusterctl move` takes both along.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Record {
+pub struct TunnelRecord {
     /// Where clients connect.
     pub server: Server,
     /// The address was not chosen by the user.
@@ -40,7 +40,7 @@ pub struct Server {
     pub service_type: ServiceType,
 }
 
-impl Record {
+impl TunnelRecord {
     /// Identifies the manifest. It does not cover our defaults, so that a new release replaces no Machine.
     pub fn digest(&self) -> String {
         let Self { server, endpoint, image, on_controllers, credentials, .. } = self;
@@ -73,7 +73,7 @@ pub type Found<F> = Option<Arc<Entry<F>>>;
 pub struct Facts {
     /// The Secret with the credentials and the manifest.
     pub secret: Found<SecretFact>,
-    pub record: Option<Record>,
+    pub record: Option<TunnelRecord>,
     pub config: Found<SecretFact>,
     /// The Deployment, and whether its pod is Ready, which means that a client is connected.
     pub server: Found<bool>,
@@ -106,16 +106,16 @@ pub struct ServiceFact {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     /// Generate the credentials that are missing, and store the manifest with this record.
-    WriteSecret(Record),
+    WriteSecret(TunnelRecord),
     WriteKubeconfigs(keys::Action),
     /// Give the pods of the client in the workload cluster the settings of this record.
-    CorrectClients(Record),
+    CorrectClients(TunnelRecord),
     /// Delete the client in the workload cluster, and then the Secret with this uid.
     Remove(String),
 }
 
 #[cfg(test)]
-pub fn example(port: u16) -> Record {
+pub fn example(port: u16) -> TunnelRecord {
     let record = json!({
         "server": {"address": "10.0.0.1", "port": port, "serviceType": "NodePort"}, "detected": true, "former": [],
         "endpoint": {"host": "lb", "port": 6443}, "onControllers": true, "credentials": "",

@@ -8,7 +8,7 @@ use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 use k0s::Update;
 use kube::ResourceExt as _;
-use membership::{Cause, Record, Restarts};
+use membership::{Cause, JoinRecord, Restarts};
 use reconcile::Event;
 
 pub use by_hand::condition;
@@ -99,7 +99,7 @@ fn expiring(observed: &Observed) -> Vec<(&OwnMachine, Validity)> {
 }
 
 fn spared_until(machine: &OwnMachine) -> Option<Timestamp> {
-    let Record::Joined(at) = machine.record() else { return None };
+    let JoinRecord::Joined(at) = machine.record() else { return None };
     let is_taken_over = !machine.has(CONFIG_HASH) || !machine.has(CREATED_FROM);
     let grace = annotations::time(machine.object.annotations(), RENEWAL_NOT_BEFORE);
     grace.or(at.checked_add(AFTER_TAKE_OVER).ok().filter(|_| is_taken_over))

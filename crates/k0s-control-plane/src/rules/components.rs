@@ -14,7 +14,7 @@ use health::{ANY_REPLICA, Component, Config, Halt, Place, Replica, Report, State
 use k0s::ClusterConfig;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
-use membership::{Cause, Facts, MachineFact, Record, Step};
+use membership::{Cause, Facts, JoinRecord, MachineFact, Step};
 use reconcile::Key;
 use serde_json::{Value, json};
 use workload::Way;
@@ -137,7 +137,7 @@ impl Verdicts {
 /// certificates go on.
 pub fn unless_halted(observed: &Observed, facts: &Facts, step: Step) -> Result<Step, (Reason, String)> {
     let step = failing_first(observed, facts, &step).unwrap_or(step);
-    let voters = facts.active().filter(|it| matches!(it.record, Record::Joined(_)));
+    let voters = facts.active().filter(|it| matches!(it.record, JoinRecord::Joined(_)));
     let (old, new): (Vec<_>, Vec<_>) = voters.partition(|it| it.outdated || it.behind);
     let Some(halt) = halt(observed, &old, &new) else { return Ok(step) };
     let goes_on = match &step {

@@ -9,7 +9,9 @@ use cluster_api::names::{
 use jiff::SignedDuration;
 use k0s::{Feature, LeaveLevel};
 use kube::ResourceExt;
-use membership::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Storage, Strategy};
+use membership::{
+    Cause, Creating, Deletion, Facts, JoinRecord, Limits, MachineFact, Mark, Storage, Strategy,
+};
 
 use crate::model::annotations::{
     CONFIG_HASH, PAUSE_ROLLOUT, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE, UNHEALTHY_SINCE,
@@ -147,7 +149,7 @@ impl Observed {
         let object = &machine.object;
         // Autopilot reaches only controllers that have joined.
         let in_place = self.object.spec.updates_in_place()
-            && matches!(machine.record(), Record::Joined(_) | Record::Left);
+            && matches!(machine.record(), JoinRecord::Joined(_) | JoinRecord::Left);
         let behind = in_place && found.version.is_some();
         // Such a Machine gets no new version with which the URL could be recorded afterwards.
         let will_download = behind && machine.version() == self.object.spec.k0s_version();
@@ -166,8 +168,8 @@ impl Observed {
             hook: machine.has(ANNOTATION_CONTROL_PLANE_HOOK)
                 || (machine.awaits_adoption() && !object.is_deleting()),
             record: match machine.record() {
-                Record::Joining(_) if machine.will_not_start() => Record::None,
-                Record::Joining(_) if machine.is_held_while_starting() => Record::Joining(self.now),
+                JoinRecord::Joining(_) if machine.will_not_start() => JoinRecord::None,
+                JoinRecord::Joining(_) if machine.is_held_while_starting() => JoinRecord::Joining(self.now),
                 record => record,
             },
             join_timeout: self.join_timeout(),

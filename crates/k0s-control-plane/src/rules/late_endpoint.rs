@@ -1,7 +1,7 @@
 //! An endpoint that was corrected after the first controller was created, but before the cluster had answered (I-40).
 //! No kubeconfig records that as a move, so the controller's own configuration has to tell.
 
-use membership::Record;
+use membership::JoinRecord;
 
 use crate::model::annotations::CREATED_FROM;
 use crate::model::{Desired, Observed, OwnMachine};
@@ -33,7 +33,7 @@ fn set_up_for<'a>(observed: &Observed, machine: &'a OwnMachine) -> Option<&'a st
 /// Why a first controller is outdated. One that may have started is not: users could have reached it at the former
 /// endpoint, and stored something there.
 pub fn change(observed: &Observed, machine: &OwnMachine) -> Option<String> {
-    let is_idle = !observed.is_founded() && !machine.can_join() && machine.record() == Record::None;
+    let is_idle = !observed.is_founded() && !machine.can_join() && machine.record() == JoinRecord::None;
     is_idle
         .then(|| set_up_for(observed, machine))?
         .map(|_| "the endpoint of the Cluster has changed".to_owned())

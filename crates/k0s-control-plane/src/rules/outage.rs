@@ -9,7 +9,7 @@ use cluster_api::conditions::{WAITING_FOR_PRE_TERMINATE_HOOK, find};
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK;
 use jiff::SignedDuration;
 use k0s::{ClusterConfig, PeerFact};
-use membership::{Facts, Record};
+use membership::{Facts, JoinRecord};
 use reconcile::{Effect, Guard};
 use serde_json::json;
 
@@ -45,7 +45,7 @@ impl LostQuorum {
     fn unless_quorum(running: &[&OwnMachine], voters: usize) -> Option<Self> {
         // The host of a released Machine is about to be reset, and one that has not joined cannot serve.
         let serving =
-            running.iter().filter(|it| !it.is_released() && matches!(it.record(), Record::Joined(_)));
+            running.iter().filter(|it| !it.is_released() && matches!(it.record(), JoinRecord::Joined(_)));
         (running.len() < k0s::quorum(voters))
             .then(|| Self { survivors: serving.map(|it| it.name().to_owned()).collect() })
     }
@@ -80,7 +80,7 @@ impl Observed {
     /// A drained Machine whose controller has joined, and that our hook holds until it has left.
     pub fn leaving(&self) -> Option<&OwnMachine> {
         self.machines.iter().find(|machine| {
-            matches!(machine.record(), Record::Joined(_) | Record::Left)
+            matches!(machine.record(), JoinRecord::Joined(_) | JoinRecord::Left)
                 && machine.object.deletion_reason() == Some(WAITING_FOR_PRE_TERMINATE_HOOK)
                 && !machine.is_released()
         })
@@ -88,7 +88,9 @@ impl Observed {
 
     /// A controller votes before its API server has started, and so before it is seen to have joined.
     pub fn possible_voters(&self) -> impl Iterator<Item = &OwnMachine> {
-        self.machines.iter().filter(|it| matches!(it.record(), Record::Joined(_) | Record::Joining(_)))
+        self.machines
+            .iter()
+            .filter(|it| matches!(it.record(), JoinRecord::Joined(_) | JoinRecord::Joining(_)))
     }
 }
 

@@ -3,7 +3,7 @@
 use api::reasons::k0s_control_plane::controllers_spread as spread;
 use cluster_api::Cluster;
 use kube::ResourceExt;
-use membership::{Facts, MachineFact, Record};
+use membership::{Facts, JoinRecord, MachineFact};
 use reconcile::Condition;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -89,7 +89,7 @@ pub fn condition(observed: &Observed, facts: &Facts) -> Option<Condition> {
         return Some(Condition::new(spread::TYPE, true, spread::SPREAD, ""));
     };
     let stays = |it: &MachineFact| {
-        matches!(it.record, Record::Joined(_))
+        matches!(it.record, JoinRecord::Joined(_))
             && !it.outdated
             && it.unhealthy_since.is_none()
             && it.mark.is_none()

@@ -2,7 +2,7 @@
 
 use api::reasons::k0s_control_plane::events;
 use api::records::{CA_KEYS_IN_DATA, HAS_CA_KEYS};
-use membership::Record;
+use membership::JoinRecord;
 use reconcile::Event;
 
 use crate::model::{Observed, OwnMachine};
@@ -24,7 +24,7 @@ pub fn record(observed: &Observed) -> Option<String> {
 pub fn change(observed: &Observed, machine: &OwnMachine) -> Option<String> {
     (is_desired(observed)
         && machine.annotation(CA_KEYS_IN_DATA) == Some(HAS_CA_KEYS)
-        && matches!(machine.record(), Record::Joined(_))
+        && matches!(machine.record(), JoinRecord::Joined(_))
         && up_to_date::can_be_replaced(observed))
     .then(|| "its user data has the keys of the CAs".to_owned())
 }

@@ -11,7 +11,7 @@ use snapshot_jobs::Outcome;
 use workload::keys::{self, Purpose};
 
 use super::*;
-use crate::model::recovery::{Action, Phase, RECORD, Record};
+use crate::model::recovery::{Action, Phase, RECORD, RestoreRecord};
 use crate::rules::recovery;
 
 /// A control plane with so many controllers names Snapshot s. One without any is new.
@@ -62,7 +62,7 @@ fn advance(observed: &mut Observed) -> Vec<Action> {
             _ => {}
         }
     }
-    observed.recovery.record = Record::of(&observed.object).unwrap();
+    observed.recovery.record = RestoreRecord::of(&observed.object).unwrap();
     if observed.recovery.record != before {
         actions.extend(advance(observed));
     }

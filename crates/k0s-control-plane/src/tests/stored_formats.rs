@@ -1,7 +1,7 @@
 //! What released managers have stored. Clusters keep it for years, so these samples are never edited or regenerated: a new
 //! format gets an additional one.
 
-use membership::Record;
+use membership::JoinRecord;
 use serde_json::{from_str, from_value, json};
 
 use crate::model::{annotations, tunnel};
@@ -21,7 +21,7 @@ fn digests_of_the_config_and_of_the_tunnel() {
     let text = r#"{"server":{"address":"a","port":31700,"serviceType":"NodePort"},"detected":true,
         "endpoint":{"host":"lb","port":443},"image":null,"onControllers":true,"credentials":"c",
         "former":[{"address":"b","port":7000,"serviceType":"LoadBalancer"}]}"#;
-    let record: tunnel::Record = from_str(text).unwrap();
+    let record: tunnel::TunnelRecord = from_str(text).unwrap();
     assert_eq!(record.digest(), "b68c50f1b92f980c");
     assert_eq!((record.detected, record.former[0].socket().as_str()), (true, "b:7000"));
 }
@@ -53,9 +53,9 @@ fn the_record_of_failed_domains() {
 #[test]
 fn records_on_a_machine() {
     for (sample, record) in [
-        (json!({"k0smotron.io/joining-since": NOON}), Record::Joining(NOON.parse().unwrap())),
-        (json!({"k0smotron.io/joined-at": NOON}), Record::Joined(NOON.parse().unwrap())),
-        (json!({"k0smotron.io/joined-at": "left"}), Record::Left),
+        (json!({"k0smotron.io/joining-since": NOON}), JoinRecord::Joining(NOON.parse().unwrap())),
+        (json!({"k0smotron.io/joined-at": NOON}), JoinRecord::Joined(NOON.parse().unwrap())),
+        (json!({"k0smotron.io/joined-at": "left"}), JoinRecord::Left),
     ] {
         assert_eq!(annotations::record(&from_value(sample).unwrap()), record);
     }
@@ -76,7 +76,7 @@ fn the_record_of_restores() {
     for phase in ["Checking", "Checked", "Releasing", "Founding", "Discarding"] {
         let run = json!({"snapshot": "s", "id": "a1", "phase": phase, "sha256": "ab", "failure": "f", "retry": NOON});
         let sample = json!({"restores": 1, "restored": "r", "hosts": ["192.0.2.1"], "run": run});
-        let record: crate::model::recovery::Record = from_value(sample.clone()).unwrap();
+        let record: crate::model::recovery::RestoreRecord = from_value(sample.clone()).unwrap();
         assert_eq!(json!(record), sample);
         let (run, owner) = (record.run.unwrap(), super::with_controllers(0).object);
         let names = [run.copy_job(&owner), run.discard_job(&owner), run.secret(&owner)];

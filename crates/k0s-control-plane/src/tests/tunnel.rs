@@ -7,7 +7,7 @@ use workload::{SecretFact, TunnelClient, TunnelClients};
 use super::*;
 use crate::model::Action;
 use crate::model::annotations::TUNNEL;
-use crate::model::tunnel::{Record, ServiceFact};
+use crate::model::tunnel::{ServiceFact, TunnelRecord};
 use crate::rules::tunnel;
 
 fn set(observed: &mut Observed, tunneling: &Value) {
@@ -81,7 +81,7 @@ fn tunnelled(tunneling: &Value) -> Observed {
     observed
 }
 
-fn record(observed: &Observed) -> &Record {
+fn record(observed: &Observed) -> &TunnelRecord {
     observed.tunnel.record.as_ref().unwrap()
 }
 

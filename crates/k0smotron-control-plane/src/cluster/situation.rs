@@ -20,7 +20,7 @@ use super::model::desired::Desired;
 use super::model::endpoint::Endpoint;
 use super::model::facts::{Object, ServiceFact};
 use super::model::observed::{Observed, count};
-use super::model::record::Record;
+use super::model::record::MembersRecord;
 use super::model::routes::Port;
 use super::objects::config::Discovered;
 use super::objects::template::{INPUTS, TRUSTED_CAS, Template};
@@ -245,12 +245,12 @@ impl<'a> Situation<'a> {
     }
 
     /// The record of etcd's members.
-    pub fn record(&self) -> Option<&Record> {
+    pub fn record(&self) -> Option<&MembersRecord> {
         self.membership.as_ref()?.record.as_ref()
     }
 
     /// The same for restored PVCs, if it differs.
-    pub(crate) fn rebound_record(&self) -> Option<Record> {
+    pub(crate) fn rebound_record(&self) -> Option<MembersRecord> {
         owners::rebound(self.observed, self.record()?)
     }
 

@@ -5,7 +5,7 @@ use k0s::LeaveLevel::L3;
 use k0s::Liveness;
 
 use super::rules::{delete, healthy, kill, member, shown};
-use crate::{Cause, Deletion, Facts, Mark, Record, Remediation, Step, deadlines, decide};
+use crate::{Cause, Deletion, Facts, JoinRecord, Mark, Remediation, Step, deadlines, decide};
 
 const MINUTE: SignedDuration = SignedDuration::from_mins(1);
 
@@ -65,7 +65,8 @@ fn the_only_controller_is_not_remediated_but_a_first_one_that_never_came_up_is()
     let mut facts = healthy(L3, 1, 1);
     mark(&mut facts, 0);
     assert_eq!(decide(&facts), Step::Wait(Cause::OnlyController("m1".into())));
-    (facts.initialized, facts.workload, facts.machines[0].record) = (false, None, Record::Joining(facts.now));
+    (facts.initialized, facts.workload, facts.machines[0].record) =
+        (false, None, JoinRecord::Joining(facts.now));
     assert_eq!(decide(&facts), Step::Remediate("m1".into(), 0));
 }
 
@@ -153,7 +154,7 @@ fn i12_a_remediation_is_remembered_as_long_as_a_replacement_is_to_come() {
     shown(&mut facts).members.as_mut().unwrap().pop();
     shown(&mut facts).control_nodes.pop();
     shown(&mut facts).leases.retain(|lease| !lease.name.ends_with("m4"));
-    (facts.machines[3].record, facts.machines[3].hook) = (Record::Left, false);
+    (facts.machines[3].record, facts.machines[3].hook) = (JoinRecord::Left, false);
     assert_eq!(decide(&facts), Step::EndRemediation);
     facts.machines[0].outdated = true;
     assert_eq!(decide(&facts), Step::Wait(Cause::Deleting("m4".into())));

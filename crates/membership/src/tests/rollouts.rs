@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 use k0s::LeaveLevel::{L1, L2, L3};
 
 use super::rules::{delete, healthy, kill, member, shown};
-use crate::{Cause, Facts, Record, Step, Storage, Strategy, decide};
+use crate::{Cause, Facts, JoinRecord, Step, Storage, Strategy, decide};
 
 /// The first `old` Machines are outdated.
 fn outdated(mut facts: Facts, old: usize) -> Facts {
@@ -26,7 +26,7 @@ fn i3_an_outdated_machine_goes_when_the_node_of_its_replacement_is_ready() {
 fn a_replacement_without_a_host_stays_unless_the_spec_changes() {
     let mut facts = outdated(healthy(L3, 3, 4), 3);
     shown(&mut facts).members.as_mut().unwrap().pop();
-    (facts.machines[3].record, facts.machines[3].can_join) = (Record::None, false);
+    (facts.machines[3].record, facts.machines[3].can_join) = (JoinRecord::None, false);
     assert_eq!(decide(&facts), Step::Wait(Cause::Joining("m4".into())));
     assert_eq!(
         decide(&Facts { strategy: Strategy::DeleteFirst, ..facts.clone() }),
@@ -45,7 +45,7 @@ fn i3_if_machines_are_deleted_first_the_replacement_waits_for_the_deletion_but_n
     assert_eq!(decide(&facts), Step::Replace("m1".into()));
     delete(&mut facts, 0);
     member(&mut facts, 0).joined = Some(false);
-    (facts.machines[0].record, facts.machines[0].hook) = (Record::Left, false);
+    (facts.machines[0].record, facts.machines[0].hook) = (JoinRecord::Left, false);
     assert_eq!(decide(&facts), Step::Wait(Cause::Deleting("m1".into())));
     assert_eq!(
         decide(&Facts { now: facts.now + SignedDuration::from_mins(30), ..facts.clone() }),
@@ -109,7 +109,7 @@ fn the_outdated_machine_in_the_failure_domain_of_the_replacement_goes_even_if_it
 #[test]
 fn an_outdated_first_controller_is_replaced_unless_it_may_be_starting() {
     let mut facts = Facts { initialized: false, workload: None, ..outdated(healthy(L3, 3, 1), 1) };
-    facts.machines[0].record = Record::Joining(facts.now);
+    facts.machines[0].record = JoinRecord::Joining(facts.now);
     assert_eq!(decide(&facts), Step::Wait(Cause::Joining("m1".into())));
     facts.now += crate::JOIN_TIMEOUT;
     assert_eq!(decide(&facts), Step::Replace("m1".into()));
@@ -118,7 +118,7 @@ fn an_outdated_first_controller_is_replaced_unless_it_may_be_starting() {
 #[test]
 fn with_a_shared_database_an_outdated_machine_is_not_given_up_before_its_lease_was_watched() {
     let mut facts = Facts { storage: Storage::Shared, ..outdated(healthy(L3, 1, 1), 1) };
-    facts.machines[0].record = Record::Joining(facts.now);
+    facts.machines[0].record = JoinRecord::Joining(facts.now);
     shown(&mut facts).members = None;
     shown(&mut facts).leases[0].liveness = k0s::Liveness::Unknown;
     assert!(matches!(decide(&facts), Step::Wait(_)), "{:?}", decide(&facts));

@@ -3,7 +3,7 @@
 use k0s::{ControlNodeFact, Controllers, LeaveLevel, Liveness, MemberFact};
 
 use super::model::world::World;
-use crate::{Cause, Deletion, Facts, Members, Record, Role, Step, Storage, decide};
+use crate::{Cause, Deletion, Facts, JoinRecord, Members, Role, Step, Storage, decide};
 
 /// Healthy controllers m1, m2 and so on.
 pub fn healthy(level: LeaveLevel, replicas: usize, controllers: usize) -> Facts {
@@ -36,7 +36,7 @@ fn of_two_deleted_machines_one_leaves_and_the_other_waits_for_a_replacement() {
     assert_eq!(decide(&facts), Step::AskToLeave("m1".into()));
     member(&mut facts, 0).joined = Some(false);
     assert_eq!(decide(&facts), Step::RecordLeft("m1".into()));
-    facts.machines[0].record = Record::Left;
+    facts.machines[0].record = JoinRecord::Left;
     assert_eq!(decide(&facts), Step::CleanUp("m1".into()));
     facts.machines[0].hook = false;
     assert_eq!(decide(&facts), Step::Create(None));
@@ -73,7 +73,7 @@ fn the_machine_that_is_missed_least_is_deleted() {
 #[test]
 fn a_deletion_waits_for_a_minute_after_a_join_and_a_creation_does_not() {
     let mut facts = healthy(LeaveLevel::L3, 1, 2);
-    facts.machines[1].record = Record::Joined(facts.now);
+    facts.machines[1].record = JoinRecord::Joined(facts.now);
     assert!(matches!(decide(&facts), Step::Wait(Cause::JustJoined(name, _)) if name == "m2"));
     facts.replicas = Some(3);
     assert_eq!(decide(&facts), Step::Create(None));
@@ -100,7 +100,7 @@ fn without_etcd_members_a_host_leaves_at_shutdown_and_nothing_else_happens_until
     assert_eq!(decide(&facts), Step::SignalLeave("m1".into()));
     shown(&mut facts).control_nodes[0].leave = true;
     assert_eq!(decide(&facts), Step::RecordLeft("m1".into()));
-    facts.machines[0].record = Record::Left;
+    facts.machines[0].record = JoinRecord::Left;
     assert_eq!(decide(&facts), Step::Release("m1".into()));
     facts.machines[0].hook = false;
     assert_eq!(decide(&facts), Step::Wait(Cause::Leaving("m1".into())));
@@ -189,7 +189,7 @@ fn member_and_lease_are_found_although_they_have_the_name_of_the_host() {
     assert_eq!(role(&facts), Role::Voter, "k0s may only have failed to find the member");
     member(&mut facts, 0).message = "Member removed from cluster".into();
     assert_eq!(role(&facts), Role::Former);
-    facts.machines[0].record = Record::None;
+    facts.machines[0].record = JoinRecord::None;
     assert_eq!(role(&facts), Role::Joiner, "the object is that of an earlier Machine on this host");
 }
 

@@ -5,7 +5,7 @@ use k0s::LeaveLevel::{L2, L3};
 use k0s::{PlanFact, Signal};
 
 use super::rules::{delete, healthy, kill, member, shown};
-use crate::{Cause, Facts, Record, Step, decide};
+use crate::{Cause, Facts, JoinRecord, Step, decide};
 
 fn behind(mut facts: Facts) -> Facts {
     facts.machines.iter_mut().for_each(|machine| machine.behind = true);
@@ -127,7 +127,7 @@ fn machines_that_a_rollout_is_about_to_replace_are_not_updated() {
     let mut facts = behind(healthy(L3, 3, 4));
     delete(&mut facts, 0);
     member(&mut facts, 0).joined = Some(false);
-    (facts.machines[0].record, facts.machines[0].hook) = (Record::Left, false);
+    (facts.machines[0].record, facts.machines[0].hook) = (JoinRecord::Left, false);
     assert_eq!(decide(&facts), Step::StartUpdate(0));
     facts.machines.iter_mut().for_each(|machine| machine.outdated = true);
     assert_eq!(decide(&facts), Step::Wait(Cause::Deleting("m1".into())));

@@ -4,7 +4,7 @@ use api::HostedControlPlaneSpec;
 use serde_json::{Value, json};
 
 use super::{
-    Record, differences, errors, excuse_additions, other_database, pending_in_control_plane,
+    TakeOverRecord, differences, errors, excuse_additions, other_database, pending_in_control_plane,
     without_additions,
 };
 
@@ -117,5 +117,5 @@ fn another_notation_is_no_pending_change() {
 #[test]
 fn the_stored_form_of_a_record_stays_readable() {
     let text = r#"{"at":"2026-06-01T12:00:00Z","members":3,"authorities":"ab","restartAt":"1","cronJob":["0 12 * * *","true"],"proxyUntil":"2027-01-01T00:00:00Z"}"#;
-    assert_eq!(Record::parse(text).unwrap().text(), text);
+    assert_eq!(TakeOverRecord::parse(text).unwrap().text(), text);
 }

@@ -6,7 +6,7 @@ use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
 use jiff::{SignedDuration, Timestamp};
 use k0s::ClusterConfig;
 use kube::ResourceExt;
-use membership::Record;
+use membership::JoinRecord;
 use reconcile::Effect;
 use serde_json::json;
 
@@ -33,7 +33,7 @@ pub struct Validity {
 impl Validity {
     /// `None` unless the controller has joined and its config has been read.
     pub fn of(observed: &Observed, machine: &OwnMachine) -> Option<Self> {
-        let (Record::Joined(joined), true) = (machine.record(), machine.config_read) else { return None };
+        let (JoinRecord::Joined(joined), true) = (machine.record(), machine.config_read) else { return None };
         let lifetime = lifetime(machine.k0s_config());
         let end = |start: Timestamp| start.checked_add(lifetime.saturating_sub(BACKDATED)).ok();
         // A move or a restore resets the creation time, and a take-over records the join late.
@@ -114,7 +114,7 @@ pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action
     // With `certificatesExpiryDays`, the annotation would also change when the Machine is replaced.
     let rests_on_creation = !machine.has(EXPIRY)
         && observed.object.spec.certificates_expiry_days().is_none()
-        && matches!(machine.record(), Record::Joined(at) if at.duration_since(machine.created()) > DAY);
+        && matches!(machine.record(), JoinRecord::Joined(at) if at.duration_since(machine.created()) > DAY);
     (validity.is_new || rests_on_creation)
         .then(|| patch::annotate(&machine.object, &json!({ EXPIRY: format!("{:.0}", validity.until) })))
 }

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::Step;
 use crate::model::annotations::DANGLING;
-use crate::model::recovery::{Action, Phase, RECORD, Record, Run};
+use crate::model::recovery::{Action, Phase, RECORD, RestoreRecord, Run};
 use crate::model::{Observed, patch};
 
 /// The Secrets of a store are not watched, and neither is the original of a copy.
@@ -21,8 +21,8 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<crate::model::Act
     let mut record = observed.recovery.record.clone();
     let run = record.run.take().unwrap_or_default();
     let act = |action| Effect::Act(crate::model::Action::Recovery(action));
-    let write = |record: Record, run: Option<Run>| {
-        let mut annotations = json!({ RECORD: json!(Record { run, ..record }).to_string() });
+    let write = |record: RestoreRecord, run: Option<Run>| {
+        let mut annotations = json!({ RECORD: json!(RestoreRecord { run, ..record }).to_string() });
         if *step == Step::Enter(Phase::Founding) {
             // The new etcd has none of these members.
             annotations[DANGLING] = json!(null);
@@ -44,7 +44,11 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<crate::model::Act
         Step::Commit => {
             let hosts =
                 observed.machines.iter().filter_map(|it| Some(it.peer_address()?.to_string())).collect();
-            let record = Record { restores: record.restores.saturating_add(1), hosts, ..Record::default() };
+            let record = RestoreRecord {
+                restores: record.restores.saturating_add(1),
+                hosts,
+                ..RestoreRecord::default()
+            };
             vec![write(record, Some(enter(Phase::Releasing)))]
         }
         Step::Release => {
@@ -53,7 +57,7 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<crate::model::Act
         }
         Step::Enter(phase) => vec![write(record, Some(enter(phase)))],
         Step::Tidy => {
-            let record = Record { restored: Some(run.snapshot.clone()), ..record };
+            let record = RestoreRecord { restored: Some(run.snapshot.clone()), ..record };
             vec![act(Action::Tidy), write(record, Some(enter(Phase::Discarding)))]
         }
         Step::StartDiscard => vec![act(Action::StartDiscard)],

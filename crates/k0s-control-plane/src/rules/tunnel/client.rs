@@ -14,7 +14,7 @@ use workload::{KUBE_SYSTEM, TUNNEL_CLIENT, TUNNEL_CLIENT_LABEL, TUNNEL_CLIENT_SE
 
 use super::{API_PORT, CLIENT_PAIR, SERVER, SERVER_PAIR, TOKEN, unprivileged, until_open};
 use crate::model::annotations::TUNNEL;
-use crate::model::tunnel::Record;
+use crate::model::tunnel::TunnelRecord;
 
 const DIRECTORY: &str = "/etc/frp";
 const FILE: &str = "frpc.json";
@@ -26,7 +26,7 @@ const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];
 const LOGIN_PORT: u16 = 7431;
 
 /// `credentials` is the data of the Secret in the management cluster.
-pub fn manifest(record: &Record, credentials: &BTreeMap<String, ByteString>) -> anyhow::Result<String> {
+pub fn manifest(record: &TunnelRecord, credentials: &BTreeMap<String, ByteString>) -> anyhow::Result<String> {
     let data: BTreeMap<_, _> = KEYS.iter().map(|key| (key, credentials.get(*key))).collect();
     let secret = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": metadata(TUNNEL_CLIENT_SECRET),
@@ -45,7 +45,7 @@ fn metadata(name: &str) -> Value {
 
 /// Both modes are always offered, so that a change of the mode does not concern the hosts. Connections go to the
 /// endpoint of the Cluster, because the Service `kubernetes` works only when kube-proxy or its replacement runs.
-fn settings(record: &Record) -> Value {
+fn settings(record: &TunnelRecord) -> Value {
     let file = |key: &str| format!("{DIRECTORY}/{key}");
     let host = endpoint_host(record);
     let proxy = |name: &str, mut own: Value| {
@@ -86,12 +86,12 @@ fn settings(record: &Record) -> Value {
     })
 }
 
-fn endpoint_host(record: &Record) -> String {
+fn endpoint_host(record: &TunnelRecord) -> String {
     record.endpoint.host.trim_matches(['[', ']']).to_ascii_lowercase()
 }
 
 /// Pods with different settings may share the network of a host, and the probe of one must not find the other.
-fn login_address(record: &Record) -> Ipv4Addr {
+fn login_address(record: &TunnelRecord) -> Ipv4Addr {
     let [a, b, c, ..] = u64::from_str_radix(&record.digest(), 16).unwrap_or_default().to_be_bytes();
     // Services of the host use 127.0.x.x, and the last address is that for broadcasts.
     Ipv4Addr::new(127, a.clamp(1, 254), b, c)
@@ -99,7 +99,7 @@ fn login_address(record: &Record) -> Ipv4Addr {
 
 /// The two pods never share a node, because Kubernetes would not separate them when a second node comes. They use the
 /// network of the host, so they run before the pod network does.
-pub fn deployment(record: &Record) -> Value {
+pub fn deployment(record: &TunnelRecord) -> Value {
     // Cluster API drains a node through the tunnel, and an evicted client could return to the same node.
     let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest(), "cluster.x-k8s.io/drain": "skip"});
     // It never fails again once it has passed, because Kubernetes would remove a client that is not Ready first.

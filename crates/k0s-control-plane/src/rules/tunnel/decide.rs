@@ -14,7 +14,7 @@ use super::server::INPUTS;
 use super::status::is_overdue;
 use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kept, kubeconfigs, name, service};
 use crate::model::annotations::{TUNNEL, TUNNEL_ENDPOINT};
-use crate::model::tunnel::{Record, Server};
+use crate::model::tunnel::{Server, TunnelRecord};
 use crate::model::{Observed, OwnMachine};
 
 const CREDENTIALS: [&str; 5] = [TOKEN, SERVER_PAIR[0], SERVER_PAIR[1], CLIENT_PAIR[0], CLIENT_PAIR[1]];
@@ -30,7 +30,7 @@ pub enum Step<'a> {
     /// Declare the Services, and wait until the public one has its address and port.
     Expose(&'a Tunneling, String),
     /// Declare everything, with this record.
-    Serve(&'a Tunneling, Record),
+    Serve(&'a Tunneling, TunnelRecord),
 }
 
 /// The rules, in order:
@@ -99,7 +99,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         let earlier = record.former.iter().filter(|_| !observed.tunnel.clients_have_moved);
         earlier.chain([&record.server]).filter(|it| it.socket() != server.socket()).cloned()
     });
-    let record = Record {
+    let record = TunnelRecord {
         former: former.collect(),
         server,
         credentials,
@@ -212,7 +212,7 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
 
 /// Whether the clients have outdated settings that k0s will not replace, because it applies only the manifest of the
 /// controller that leads, and a rollout deletes that one last. Settings that work get the usual time to make way.
-pub(super) fn clients_need_correction(observed: &Observed, desired: &Record) -> bool {
+pub(super) fn clients_need_correction(observed: &Observed, desired: &TunnelRecord) -> bool {
     let clients = &observed.tunnel.clients;
     let Some(given) = clients.settings.as_ref().filter(|given| **given != desired.digest()) else {
         return false;
@@ -229,17 +229,17 @@ pub(super) fn clients_need_correction(observed: &Observed, desired: &Record) -> 
 }
 
 /// The record of an enabled tunnel.
-pub fn in_use(observed: &Observed) -> Option<&Record> {
+pub fn in_use(observed: &Observed) -> Option<&TunnelRecord> {
     observed.object.spec.k0s_config_spec.tunnel().and(observed.tunnel.record.as_ref())
 }
 
 /// The annotation [`TUNNEL`] of a Machine that is created now.
 pub fn of_new_machines(observed: &Observed) -> Option<String> {
-    in_use(observed).map(Record::digest)
+    in_use(observed).map(TunnelRecord::digest)
 }
 
 /// The record, if only the clients themselves may still use a former address or port.
-pub fn awaits_clients(observed: &Observed) -> Option<&Record> {
+pub fn awaits_clients(observed: &Observed) -> Option<&TunnelRecord> {
     in_use(observed).filter(|record| {
         let digest = record.digest();
         let mut staying = observed.machines.iter().filter(|it| !it.is_released());
@@ -247,7 +247,7 @@ pub fn awaits_clients(observed: &Observed) -> Option<&Record> {
     })
 }
 
-pub(super) fn has_manifest(observed: &Observed, desired: &Record) -> bool {
+pub(super) fn has_manifest(observed: &Observed, desired: &TunnelRecord) -> bool {
     observed.tunnel.record.as_ref().is_some_and(|it| it.digest() == desired.digest())
         && has_credentials(observed)
         && has_key(observed, TUNNEL_MANIFEST)
@@ -310,7 +310,7 @@ fn taken_name(observed: &Observed) -> Option<String> {
 
 /// An address that was detected stays, because another one would replace the Machines. Some load balancers list nodes, and
 /// drop each of them while it reboots.
-pub fn detected_before(record: Option<&Record>, type_: ServiceType) -> Option<&String> {
+pub fn detected_before(record: Option<&TunnelRecord>, type_: ServiceType) -> Option<&String> {
     record.filter(|it| it.detected && it.server.service_type == type_).map(|it| &it.server.address)
 }
 

@@ -15,7 +15,7 @@ use super::{
     selector, unprivileged, until_open,
 };
 use crate::model::Observed;
-use crate::model::tunnel::Record;
+use crate::model::tunnel::TunnelRecord;
 
 const DIRECTORY: &str = "/etc/frp";
 const FILE: &str = "frps.json";
@@ -50,7 +50,7 @@ const OUTPUT: &str = "k0smotron.io/template-output";
 
 /// None if another release has made them from the same inputs. An upgrade of the manager would otherwise restart all
 /// servers at once, and cut all clusters off if the new image cannot be pulled.
-pub fn objects(observed: &Observed, tunnel: &Tunneling, record: &Record) -> Vec<DynamicObject> {
+pub fn objects(observed: &Observed, tunnel: &Tunneling, record: &TunnelRecord) -> Vec<DynamicObject> {
     let mut deployment = deployment(observed, tunnel, record);
     let (inputs, output) =
         (k0s::digest(&json!([tunnel.own_server_image(), record.credentials])), k0s::digest(&deployment.data));
@@ -73,7 +73,7 @@ fn config(observed: &Observed) -> DynamicObject {
 
 /// There is one pod, because a user must reach the very server to which the clients are connected. It is Ready while the
 /// port for the API is open, so its Deployment tells whether a client is connected.
-fn deployment(observed: &Observed, tunnel: &Tunneling, record: &Record) -> DynamicObject {
+fn deployment(observed: &Observed, tunnel: &Tunneling, record: &TunnelRecord) -> DynamicObject {
     let api = json!({ "port": API_PORT });
     let container = json!({
         "name": SERVER,

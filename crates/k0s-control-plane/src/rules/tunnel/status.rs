@@ -9,7 +9,7 @@ use reconcile::Condition;
 use super::decide::{Step, awaits_clients, decide, has_clients, not_taken_over};
 use super::{FIELD, SERVER, kept, kubeconfigs, name};
 use crate::model::annotations::TUNNEL;
-use crate::model::tunnel::Record;
+use crate::model::tunnel::TunnelRecord;
 use crate::model::{Observed, OwnMachine};
 
 /// The time in which a host boots, k0s starts and the image of the client is pulled.
@@ -53,7 +53,7 @@ pub fn needs_user(condition: &Condition) -> bool {
         .any(|reason| reason.name == condition.reason)
 }
 
-fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {
+fn connected(observed: &Observed, record: &TunnelRecord) -> (cluster_api::Reason, String) {
     let socket = record.server.socket();
     let former: Vec<_> = record.former.iter().map(crate::model::tunnel::Server::socket).collect();
     let former = former.join(", ");
@@ -83,7 +83,7 @@ fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, Stri
     (reasons::CONNECTED, notes.into_iter().flatten().collect::<Vec<_>>().join("; "))
 }
 
-fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {
+fn not_connected(observed: &Observed, record: &TunnelRecord) -> (cluster_api::Reason, String) {
     // A worker needs a token, which cannot be created without a way to the API.
     let has_worker = observed.workers > 0 && observed.is_initialized();
     if !observed.has_kubelets() && !has_worker {

@@ -19,7 +19,7 @@ use super::labels::ClusterMetadata;
 use super::members::{Database, MemberList};
 use super::names::Names;
 use super::placement::Placement;
-use super::record::Record;
+use super::record::MembersRecord;
 use super::recovery::RecoveryFacts;
 use super::routes::Routes;
 use super::space::Space;
@@ -289,8 +289,8 @@ impl Observed {
     }
 
     /// The record of etcd's members, if there is one that can be read.
-    pub(crate) fn etcd_record(&self) -> Option<Record> {
-        Record::parse(self.config_map(&self.names().etcd_members())?.fact.members.as_ref()?)
+    pub(crate) fn etcd_record(&self) -> Option<MembersRecord> {
+        MembersRecord::parse(self.config_map(&self.names().etcd_members())?.fact.members.as_ref()?)
     }
 
     /// The PVC of this etcd pod.

@@ -10,7 +10,7 @@ use super::facts::{Object, PodFact};
 use super::members::Member;
 use super::names::Names;
 use super::observed::Observed;
-use super::record::Record;
+use super::record::MembersRecord;
 
 /// The field of `members.json` with the recovery, so that one write changes both it and the members.
 const FIELD: &str = "recovery";
@@ -77,7 +77,7 @@ pub struct QuorumRecovery {
 
 impl QuorumRecovery {
     /// The text of `members.json`.
-    pub fn text_with(&self, record: &Record) -> String {
+    pub fn text_with(&self, record: &MembersRecord) -> String {
         let mut all = json!(record);
         all[FIELD] = json!(self);
         all.to_string()
@@ -100,7 +100,7 @@ pub enum QuorumStep {
     /// Record that this recovery begins.
     Begin(QuorumRecovery),
     /// Record these members, and this stage or the end of the recovery.
-    Record(Box<Record>, Option<QuorumRecovery>),
+    Record(Box<MembersRecord>, Option<QuorumRecovery>),
     /// Create the pod of this name.
     CreatePod(String),
     /// Delete the pod of this name, whose stage is over.

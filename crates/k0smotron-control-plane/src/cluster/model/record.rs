@@ -67,7 +67,7 @@ pub struct RecordedLearner {
 /// The record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Record {
+pub struct MembersRecord {
     /// Whether the etcd cluster exists already.
     pub phase: Phase,
     /// The id of the etcd cluster in hexadecimal digits.
@@ -86,7 +86,7 @@ pub struct Record {
     pub replaced: Option<String>,
 }
 
-impl Record {
+impl MembersRecord {
     /// The record of a new etcd cluster with this many members.
     pub fn of_new_cluster(set: &str, replicas: i32) -> Self {
         let member =
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn the_initial_members_start_together_as_new() {
-        let files = Record::of_new_cluster("kmc-a-etcd", 2).files("kmc-a-etcd");
+        let files = MembersRecord::of_new_cluster("kmc-a-etcd", 2).files("kmc-a-etcd");
         let all = "kmc-a-etcd-0=https://kmc-a-etcd-0.kmc-a-etcd:2380,kmc-a-etcd-1=https://kmc-a-etcd-1.kmc-a-etcd:2380";
         assert_eq!(files["kmc-a-etcd-1"], format!("new\n{all}\n"));
         assert_eq!(files.len(), 2);
@@ -161,14 +161,16 @@ mod tests {
 
     #[test]
     fn a_record_with_too_many_members_or_huge_names_counts_as_lost() {
-        assert!(Record::parse(&Record::of_new_cluster("e", 100).text()).is_none());
-        assert!(Record::parse(&Record::of_new_cluster(&"e".repeat(20_000), 3).text()).is_none());
+        assert!(MembersRecord::parse(&MembersRecord::of_new_cluster("e", 100).text()).is_none());
+        assert!(
+            MembersRecord::parse(&MembersRecord::of_new_cluster(&"e".repeat(20_000), 3).text()).is_none()
+        );
     }
 
     /// H-30.
     #[test]
     fn once_running_nothing_starts_as_new() {
-        let running = Record { phase: Phase::Running, ..Record::of_new_cluster("e", 3) };
+        let running = MembersRecord { phase: Phase::Running, ..MembersRecord::of_new_cluster("e", 3) };
         assert!(running.files("p").is_empty());
         let joining = RecordedLearner {
             name: "e-3".into(),
@@ -177,10 +179,10 @@ mod tests {
             claim: String::new(),
             former_pod: String::new(),
         };
-        let grown = Record { joining: Some(joining), ..running };
+        let grown = MembersRecord { joining: Some(joining), ..running };
         assert_eq!(grown.files("p").keys().collect::<Vec<_>>(), ["e-3"]);
         assert!(grown.files("p")["e-3"].starts_with("existing\n"));
         assert_eq!(grown.pods(), 4);
-        assert_eq!(Record::parse(&grown.text()), Some(grown));
+        assert_eq!(MembersRecord::parse(&grown.text()), Some(grown));
     }
 }

@@ -11,7 +11,7 @@ use super::{container, owner_check, restricted, service};
 use crate::cluster::model::desired::{Desired, canonical};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::quorum::QuorumRecovery;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 
 /// A member with data on its volume starts with that. One without waits until the ConfigMap has a file for it, which
 /// says how to start. As it never starts without that file, it cannot create a second cluster (H-30).
@@ -53,14 +53,14 @@ pub fn client_service(desired: &Desired<'_>) -> DynamicObject {
 }
 
 /// The ConfigMap with the record of the members and the file of each member that may start without data.
-pub fn members(desired: &Desired<'_>, record: &Record) -> DynamicObject {
+pub fn members(desired: &Desired<'_>, record: &MembersRecord) -> DynamicObject {
     members_during(desired, record, None)
 }
 
 /// The same ConfigMap with the record of a quorum's recovery.
 pub(in crate::cluster) fn members_during(
     desired: &Desired<'_>,
-    record: &Record,
+    record: &MembersRecord,
     recovery: Option<&QuorumRecovery>,
 ) -> DynamicObject {
     let mut data = record.files(&peers(desired));

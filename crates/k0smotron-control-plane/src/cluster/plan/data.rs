@@ -12,7 +12,7 @@ use super::{ClusterPlan, annotate_cluster, disrupt};
 use crate::cluster::model::data_record::DataRecord;
 use crate::cluster::model::names::SQLITE_DATA;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::objects::{etcd, manifests};
 use crate::cluster::rules::adoption::owners;
@@ -55,7 +55,10 @@ pub(super) fn start_empty(
     permit: Permit,
 ) {
     plan.effects.push(Effect::apply(if desired.runs_etcd() {
-        etcd::members(desired, &Record::of_new_cluster(&desired.names.etcd(), desired.spec.etcd_replicas()))
+        etcd::members(
+            desired,
+            &MembersRecord::of_new_cluster(&desired.names.etcd(), desired.spec.etcd_replicas()),
+        )
     } else {
         manifests::telemetry(desired)
     }));

@@ -12,7 +12,7 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
 use reconcile::{Effect, Event, Guard, Next, Plan, PublishWhen};
 use serde_json::{Value, json};
-use takeover::hosted::{KEPT, Record as TakeOverRecord, TAKEN_OVER};
+use takeover::hosted::{KEPT, TAKEN_OVER, TakeOverRecord};
 
 use super::action::Action;
 use super::{ClusterPlan, hosting, objects, remove, until};

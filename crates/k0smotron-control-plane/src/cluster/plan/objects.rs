@@ -13,7 +13,7 @@ use crate::cluster::decide::Step;
 use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::model::tuned::TUNED;
 use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::objects::inventory::{self, Item, Part};
@@ -201,7 +201,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
     }
 }
 
-fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>) -> Option<i32> {
+fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&MembersRecord>) -> Option<i32> {
     let Membership { claims, replicas, .. } = situation.membership.as_ref()?;
     let by_claims = claims.iter().filter_map(|claim| Some(ordinal(&claim.pod)? + 1)).max();
     match step {
@@ -209,7 +209,7 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
         _ if matches!(situation.mode, Mode::Stopped(_)) => Some(0),
         // A StatefulSet that was deleted or hibernated gets a pod for each member again, or for each PVC if the record is
         // lost, too (H-30).
-        _ => replicas.filter(|replicas| *replicas > 0).or(record.map(Record::pods)).or(by_claims),
+        _ => replicas.filter(|replicas| *replicas > 0).or(record.map(MembersRecord::pods)).or(by_claims),
     }
 }
 

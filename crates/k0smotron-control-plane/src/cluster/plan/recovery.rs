@@ -14,7 +14,7 @@ use crate::cluster::decide::Step;
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::record::{MembersRecord, Phase};
 use crate::cluster::objects::etcd;
 use crate::cluster::objects::inventory::{self, Kind};
 use crate::cluster::objects::template::{EACH_CA, TRUSTED_CAS};
@@ -75,10 +75,10 @@ pub(super) fn step(
         DataStep::Finish(next) => {
             // No member may start as `new`. The others join this one as learners.
             let replaced = Membership::of(observed, desired).replace;
-            let only = Record {
+            let only = MembersRecord {
                 phase: Phase::Running,
                 replaced,
-                ..Record::of_new_cluster(&desired.names.etcd(), 1)
+                ..MembersRecord::of_new_cluster(&desired.names.etcd(), 1)
             };
             plan.effects.extend(desired.runs_etcd().then(|| Effect::apply(etcd::members(desired, &only))));
             let filled =

@@ -7,7 +7,7 @@ use reconcile::{Condition, ConditionStatus};
 use super::grace_period;
 use crate::cluster::model::facts::{Object, PodFact, pod_problem};
 use crate::cluster::model::observed::count;
-use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::record::{MembersRecord, Phase};
 use crate::cluster::objects::script;
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
 use crate::cluster::rules::mode;
@@ -112,7 +112,7 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
 }
 
 /// How to restart from one of several members, if any still has its volume.
-fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &Record) -> String {
+fn recover_command(situation: &Situation<'_>, membership: &Membership, record: &MembersRecord) -> String {
     let (metadata, members) = (&situation.observed.metadata, &record.members);
     if members.len() == 1 || !members.iter().any(|it| membership.has_durable_data(&it.name)) {
         return String::new();
@@ -142,7 +142,7 @@ fn in_brackets(why: Option<String>) -> String {
 }
 
 /// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.
-fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
+fn member_not_ready(situation: &Situation<'_>, record: &MembersRecord, down: &[&str]) -> String {
     let metadata = &situation.desired.metadata;
     let (pods, refusal) = (&situation.observed.etcd_pods, refusal(situation));
     let is_refused = refusal.is_some();

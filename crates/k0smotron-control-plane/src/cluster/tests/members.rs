@@ -9,7 +9,7 @@ use super::world::{after, effects, exposed, running, with_keys, with_spec};
 use crate::cluster::model::desired::{Desired, Running};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::plan::{ClusterPlan, plan};
 use crate::cluster::rules::etcd::membership::Membership;
 
@@ -234,7 +234,8 @@ fn h_31_pvcs_of_vanished_members_stay_also_if_the_record_does_not_know_them() {
     let alone = MemberList { cluster: "c".into(), members: three_members().members[..1].to_vec() };
     observed.members = Some(Reach::Yes(alone));
     let map = observed.config_maps.iter().position(|map| map.name == "kmc-one-etcd-members").unwrap();
-    let mut record = Record::parse(observed.config_maps[map].fact.members.as_deref().unwrap()).unwrap();
+    let mut record =
+        MembersRecord::parse(observed.config_maps[map].fact.members.as_deref().unwrap()).unwrap();
     record.members.iter_mut().for_each(|member| member.claim.clear());
     observed.config_maps[map].fact.members = Some(record.text());
     assert_eq!(plan(&observed).step, "MembershipUnknown");

@@ -10,7 +10,7 @@ use proptest::prelude::*;
 
 use super::world::noon;
 use crate::cluster::model::members::{Member, MemberList};
-use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::record::{MembersRecord, Phase};
 use crate::cluster::rules::etcd::membership::{Claim, MemberStep, Membership, Pod};
 
 const SET: &str = "e";
@@ -51,7 +51,7 @@ struct World {
     now: Timestamp,
     desired: i32,
     next: u64,
-    record: Option<Record>,
+    record: Option<MembersRecord>,
     replicas: Option<i32>,
     /// The volumes, by ordinal.
     volumes: Vec<Option<Volume>>,
@@ -284,7 +284,8 @@ impl World {
         if self.replicas.is_none() && !killed {
             let claims =
                 (0..8).rev().find(|ordinal: &i32| self.volumes[usize::try_from(*ordinal).unwrap()].is_some());
-            self.replicas = self.record.as_ref().map(Record::pods).or(claims.map(|ordinal| ordinal + 1));
+            self.replicas =
+                self.record.as_ref().map(MembersRecord::pods).or(claims.map(|ordinal| ordinal + 1));
         }
     }
 

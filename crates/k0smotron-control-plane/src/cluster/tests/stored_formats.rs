@@ -10,7 +10,7 @@ use super::settled::{ETCD, condition, settled};
 use super::world::{applied, exposed, with_keys, with_spec};
 use crate::cluster::model::facts::{Object, SecretFact, StatefulSetFact, config_secret};
 use crate::cluster::model::quorum::Stage;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::objects::script::restarts_itself;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::adoption::handover;
@@ -68,15 +68,15 @@ fn members_of_etcd_and_their_start_files() {
     let text = r#"{"phase":"Running","cluster":"c1","members":[{"name":"e-0","id":"a0","claim":"u0","startsWith":["e-0"]}],
         "joining":{"name":"e-1","id":"a1","since":"2026-06-01T12:00:00Z","claim":"u1","formerPod":"p1"},
         "retired":["u2"],"replaced":"a2"}"#;
-    let record = Record::parse(text).unwrap();
+    let record = MembersRecord::parse(text).unwrap();
     assert_loses_nothing(text, &json!(record));
     assert_eq!(
         json!(record.files("e")),
         json!({"e-0": "new\ne-0=https://e-0.e:2380\n", "e-1": "existing\ne-0=https://e-0.e:2380,e-1=https://e-1.e:2380\n"})
     );
     assert_eq!(
-        Record::parse(r#"{"phase":"Bootstrapping","members":[{"name":"e-0"}]}"#),
-        Some(Record::of_new_cluster("e", 1))
+        MembersRecord::parse(r#"{"phase":"Bootstrapping","members":[{"name":"e-0"}]}"#),
+        Some(MembersRecord::of_new_cluster("e", 1))
     );
 }
 

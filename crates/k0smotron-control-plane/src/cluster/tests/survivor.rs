@@ -16,7 +16,7 @@ use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::placement::Host;
 use crate::cluster::model::quorum::{Answer, QuorumRecovery, Stage};
-use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::record::{MembersRecord, Phase};
 use crate::cluster::objects::survivor;
 use crate::cluster::plan::plan;
 
@@ -69,7 +69,7 @@ fn checking(pod: PodFact) -> Observed {
 #[test]
 fn h124_the_most_advanced_member_with_a_volume_is_offered_and_nothing_begins_unasked() {
     let mut observed = without_quorum(ETCD, &[(1, 90), (2, 70), (3, 80)]);
-    let record = Record { phase: Phase::Running, ..Record::of_new_cluster("kmc-one-etcd", 7) };
+    let record = MembersRecord { phase: Phase::Running, ..MembersRecord::of_new_cluster("kmc-one-etcd", 7) };
     observed
         .config_maps
         .iter_mut()

@@ -4,7 +4,7 @@ use super::join::Flaw;
 use super::manager::Manager;
 use super::shown::time;
 use super::world::{Host, Node, Strategy, World};
-use crate::{JOIN_TIMEOUT, Mark, Record};
+use crate::{JOIN_TIMEOUT, JoinRecord, Mark};
 
 /// Nodes are counted from the newest, modulo their number.
 #[derive(Clone, Copy, Debug)]
@@ -84,7 +84,8 @@ impl Incident {
             world.nodes.iter_mut().nth_back(at % count).map(change);
         };
         let is_member = |node: &Node| {
-            node.machine.is_some_and(|it| it.hook && !it.skip_leave && matches!(it.record, Record::Joined(_)))
+            node.machine
+                .is_some_and(|it| it.hook && !it.skip_leave && matches!(it.record, JoinRecord::Joined(_)))
         };
         match self {
             Self::DeleteMachine(at) => on(at, &|node| node.delete(now)),

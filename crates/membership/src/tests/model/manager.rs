@@ -6,7 +6,7 @@ use super::invariants::Broken;
 use super::planted_bugs::Bug;
 use super::shown::time;
 use super::world::{Machine, Object, World};
-use crate::{Attempt, Facts, Record, Remediation, Step, decide};
+use crate::{Attempt, Facts, JoinRecord, Remediation, Step, decide};
 
 #[derive(Default)]
 pub struct Manager {
@@ -83,7 +83,7 @@ impl Manager {
                     2 => world.parts.push(name),
                     _ => {
                         world.parts.retain(|part| *part != name);
-                        world.add(name, Record::None);
+                        world.add(name, JoinRecord::None);
                     }
                 }
             }
@@ -97,12 +97,14 @@ impl Manager {
             Step::EndCreation => (world.creating, world.remediation) = (None, None),
             Step::EndRemediation => world.remediation = None,
             Step::ReleaseInitLock => world.init_lock = None,
-            Step::RecordJoining(name) => machine(world, name, |it| it.record = Record::Joining(time(now))),
+            Step::RecordJoining(name) => {
+                machine(world, name, |it| it.record = JoinRecord::Joining(time(now)))
+            }
             Step::RecordJoined(name) => {
                 world.initialized = true;
-                machine(world, name, |it| it.record = Record::Joined(time(now)));
+                machine(world, name, |it| it.record = JoinRecord::Joined(time(now)));
             }
-            Step::RecordLeft(name) => machine(world, name, |it| it.record = Record::Left),
+            Step::RecordLeft(name) => machine(world, name, |it| it.record = JoinRecord::Left),
             Step::RevokeToken(name) => {
                 world.node(name).into_iter().for_each(|node| node.join.attempt = Attempt::Revoked);
             }

@@ -4,7 +4,7 @@ use k0s::{Controllers, LeaveLevel, Liveness, MemberFact};
 
 use super::invariants::Broken;
 use super::manager::Manager;
-use crate::{Attempt, Cause, Controller, Facts, Members, Record, Role, Step, decide};
+use crate::{Attempt, Cause, Controller, Facts, JoinRecord, Members, Role, Step, decide};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
@@ -178,7 +178,7 @@ impl Bug {
             Self::DeletedObjectMeansLeft => {
                 let missing = names(facts, |one| one.role == Role::Voter && one.member.is_none());
                 let machines = facts.machines.iter_mut().filter(|it| missing.contains(&it.name));
-                machines.for_each(|it| it.record = Record::Left);
+                machines.for_each(|it| it.record = JoinRecord::Left);
             }
             Self::UnreachableMeansNoMembers => {
                 facts

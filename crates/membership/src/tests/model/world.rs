@@ -4,7 +4,7 @@ use k0s::{LeaveLevel, quorum};
 
 use super::autopilot::{Plan, Update};
 use super::join::{Flaw, Join};
-use crate::{Mark, Record, Remediation};
+use crate::{JoinRecord, Mark, Remediation};
 
 /// Seconds between two reconciles.
 pub const TICK: i64 = 30;
@@ -66,7 +66,7 @@ pub struct Machine {
     pub drained: bool,
     pub hook: bool,
     pub skip_leave: bool,
-    pub record: Record,
+    pub record: JoinRecord,
     pub arguments: u8,
     pub version: u8,
     pub mark: Option<Mark>,
@@ -223,7 +223,7 @@ impl World {
         };
         for _ in 0..settled {
             let name = world.new_name();
-            world.add(name, Record::Joined(jiff::Timestamp::UNIX_EPOCH));
+            world.add(name, JoinRecord::Joined(jiff::Timestamp::UNIX_EPOCH));
         }
         for node in &mut world.nodes {
             (node.host, node.etcd, node.renewed) = (Host::Running, Etcd::Voter, Some(world.now));
@@ -238,7 +238,7 @@ impl World {
         format!("m{}", self.names)
     }
 
-    pub fn add(&mut self, name: String, record: Record) {
+    pub fn add(&mut self, name: String, record: JoinRecord) {
         let Spec { arguments, version, .. } = self.spec;
         let machine = Machine {
             deleted: None,

@@ -11,7 +11,7 @@ use crate::cluster::model::facts::{Object, PvcFact};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::ownership::Ownership;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::recovery::copies;
@@ -53,7 +53,7 @@ pub fn quiet_at(observed: &Observed) -> Option<Timestamp> {
 }
 
 /// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
-pub fn awaited(observed: &Observed, desired: &Desired<'_>, record: Option<&Record>) -> Option<String> {
+pub fn awaited(observed: &Observed, desired: &Desired<'_>, record: Option<&MembersRecord>) -> Option<String> {
     let labelled: Vec<_> =
         claims::with_data(observed).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
     let replicas = record.map_or(desired.spec.effective_replicas(), |record| count(record.members.len()));
@@ -139,7 +139,7 @@ pub fn patches<Action>(observed: &Observed, desired: &Desired<'_>) -> Vec<Effect
 
 /// The record with the uids of restored PVCs, if it knows none of the present ones. Otherwise each member would count
 /// as one that has lost its data.
-pub fn rebound(observed: &Observed, record: &Record) -> Option<Record> {
+pub fn rebound(observed: &Observed, record: &MembersRecord) -> Option<MembersRecord> {
     let mut new = record.clone();
     for member in new.members.iter_mut().filter(|member| !member.claim.is_empty()) {
         match observed.etcd_claim(&member.name) {

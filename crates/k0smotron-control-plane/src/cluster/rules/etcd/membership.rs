@@ -14,7 +14,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::model::members::{Member, MemberList};
-use crate::cluster::model::record::{Phase, Record, RecordedMember};
+use crate::cluster::model::record::{MembersRecord, Phase, RecordedMember};
 
 pub use step::{DATA_LOST, MemberStep};
 
@@ -73,7 +73,7 @@ pub struct Membership {
     /// Members may be removed: fewer have been desired for `scaleDownDelaySeconds`.
     pub may_shrink: bool,
     /// The record of the members, if there is one that can be read.
-    pub record: Option<Record>,
+    pub record: Option<MembersRecord>,
     /// `spec.replicas` of the StatefulSet; `None` if it does not exist.
     pub replicas: Option<i32>,
     /// The member list; `None` if etcd was not asked or did not answer.
@@ -150,7 +150,7 @@ impl Membership {
 
     /// Whether a member must be replaced: its PVC is gone or is another one than before, its node is being drained, or a user
     /// asked for it. A pod that is merely not Ready is no reason, and a member that has never started has no data to lose.
-    fn lost(&self, record: &Record, name: &str) -> bool {
+    fn lost(&self, record: &MembersRecord, name: &str) -> bool {
         let has_started = record.members.iter().any(|it| it.name == name && it.starts_with.is_empty());
         (has_started && self.data_of(name).is_none())
             || self.asked_for(record) == Some(name)
@@ -172,7 +172,7 @@ impl Membership {
 
     /// The member that a user wants to be replaced. The name of a pod is followed once, because the new member has the
     /// same name. An id always means the same member.
-    pub(in crate::cluster) fn asked_for<'a>(&self, record: &'a Record) -> Option<&'a str> {
+    pub(in crate::cluster) fn asked_for<'a>(&self, record: &'a MembersRecord) -> Option<&'a str> {
         let asked = self.replace.as_deref()?;
         let done = record.replaced.as_deref() == Some(asked);
         let named = |member: &&RecordedMember| member.id == asked || (member.name == asked && !done);

@@ -14,7 +14,7 @@ use super::membership::Membership;
 use super::survivor::lacks_quorum;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::{QuorumRecovery, QuorumStep, Stage};
-use crate::cluster::model::record::{Phase, Record, RecordedMember};
+use crate::cluster::model::record::{MembersRecord, Phase, RecordedMember};
 use crate::cluster::rules::permits::Disruption;
 use crate::cluster::rules::recovery::phases::{DataStep, Recovery, unless_gone};
 use crate::cluster::rules::storage::deleted;
@@ -132,7 +132,7 @@ fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecover
     })
 }
 
-fn is_cancelled(observed: &Observed, record: &Record, recovery: &QuorumRecovery) -> bool {
+fn is_cancelled(observed: &Observed, record: &MembersRecord, recovery: &QuorumRecovery) -> bool {
     let has_volume = observed.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
     let is_desired = observed.metadata.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
         && lacks_quorum(observed, record)
@@ -141,13 +141,13 @@ fn is_cancelled(observed: &Observed, record: &Record, recovery: &QuorumRecovery)
 }
 
 /// The record of the new etcd. It gives no pod a file with which it could start without data.
-fn of_survivor(etcd: &Membership, recovery: &QuorumRecovery) -> Record {
+fn of_survivor(etcd: &Membership, recovery: &QuorumRecovery) -> MembersRecord {
     let (name, claim) = (recovery.survivor.clone(), recovery.claim.clone());
-    Record {
+    MembersRecord {
         phase: Phase::Running,
         retired: etcd.claims.iter().map(|it| it.uid.clone()).filter(|uid| *uid != claim).collect(),
         members: vec![RecordedMember { name, claim, ..RecordedMember::default() }],
         replaced: etcd.replace.clone(),
-        ..Record::default()
+        ..MembersRecord::default()
     }
 }

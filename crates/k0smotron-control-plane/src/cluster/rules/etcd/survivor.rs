@@ -10,13 +10,13 @@ use serde_json::json;
 use super::membership::Membership;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quorum::Answer;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::mode;
 use crate::cluster::rules::permits::Blocker;
 
 /// Whether fewer members are Ready than a quorum needs.
-pub fn lacks_quorum(observed: &Observed, record: &Record) -> bool {
+pub fn lacks_quorum(observed: &Observed, record: &MembersRecord) -> bool {
     let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
     let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
     voters.count() < quorum(record.members.len())

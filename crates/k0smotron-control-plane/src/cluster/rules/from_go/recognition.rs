@@ -1,6 +1,6 @@
 //! Which clusters are still to be taken over (T-1 to T-4).
 
-use takeover::hosted::{self, Record, StatefulSetShape, TAKEN_OVER, TakeOverBlocker};
+use takeover::hosted::{self, StatefulSetShape, TAKEN_OVER, TakeOverBlocker, TakeOverRecord};
 
 use super::go_template;
 use crate::cluster::model::facts::{Object, StatefulSetFact};
@@ -60,8 +60,8 @@ fn own_sets(observed: &Observed) -> [Option<&Object<StatefulSetFact>>; 2] {
 }
 
 /// The record of the take-over of a StatefulSet.
-pub fn record(set: Option<&Object<StatefulSetFact>>) -> Option<Record> {
-    Record::parse(set?.annotation(TAKEN_OVER)?)
+pub fn record(set: Option<&Object<StatefulSetFact>>) -> Option<TakeOverRecord> {
+    TakeOverRecord::parse(set?.annotation(TAKEN_OVER)?)
 }
 
 /// What the cluster has from Go, if it has created any of the StatefulSets.

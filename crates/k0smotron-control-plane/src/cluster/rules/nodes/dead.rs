@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::script;
 
@@ -16,7 +16,7 @@ use crate::cluster::objects::script;
 const NODE_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
 
 /// The next pod to remove without its kubelet. It may still run, so it must have no data that counts.
-pub fn to_force<'a>(observed: &'a Observed, record: Option<&Record>) -> Option<&'a Object<PodFact>> {
+pub fn to_force<'a>(observed: &'a Observed, record: Option<&MembersRecord>) -> Option<&'a Object<PodFact>> {
     let controllers = observed.pods.iter().filter(|pod| is_stateless(observed, pod));
     // etcd refuses a member that it has removed, whatever is on its volume.
     let former_members = observed.etcd_pods.iter().filter(|pod| {

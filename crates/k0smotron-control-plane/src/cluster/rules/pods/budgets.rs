@@ -9,7 +9,7 @@ use reconcile::{Effect, ObjectId};
 use crate::cluster::model::desired::Desired;
 use crate::cluster::model::facts::{BudgetFact, Object};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::objects::policies;
 use crate::cluster::objects::template::Template;
 use crate::cluster::rules::mode;
@@ -19,7 +19,7 @@ use crate::cluster::rules::nodes::only_copy;
 pub fn effects<Action>(
     observed: &Observed,
     desired: &Desired<'_>,
-    record: Option<&Record>,
+    record: Option<&MembersRecord>,
     [template, etcd_template]: [Option<&Template>; 2],
 ) -> Vec<Effect<Action>> {
     let of_etcd = record.and_then(|record| policies::budget_of_etcd(desired, record.members.len()));

@@ -12,7 +12,7 @@ use super::super::settled::settled;
 use super::super::world::{exposed, named};
 use crate::cluster::model::facts::{Object, PodFact, PvcFact};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::rules::recovery::phases::DesiredJob;
 
 pub const ON_CLAIM: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, \
@@ -106,7 +106,7 @@ impl World {
         let all: Vec<_> = self.database_pods().iter().filter_map(|pod| self.content_of(pod)).collect();
         let newest = *all.iter().max_by_key(|it| it.writes.len())?;
         let record =
-            self.observed.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));
+            self.observed.config_maps.iter().find_map(|map| MembersRecord::parse(map.fact.members.as_ref()?));
         Some((newest.clone(), all.len() >= quorum(record.map_or(1, |it| it.members.len()))))
     }
 

@@ -9,7 +9,7 @@ use super::world::World;
 use crate::cluster::act::Action;
 use crate::cluster::model::facts::{Object, PodFact};
 use crate::cluster::model::members::{Database, Member, MemberList};
-use crate::cluster::model::record::Record;
+use crate::cluster::model::record::MembersRecord;
 use crate::cluster::objects::keyring::KEYS;
 
 /// The content of a database. Sizes are in MiB.
@@ -162,8 +162,8 @@ impl World {
         let claim = self.disk_of(&pod.name).unwrap().clone();
         if !self.volumes.contains_key(&claim) {
             let record =
-                self.api.config_maps.iter().find_map(|map| Record::parse(map.fact.members.as_ref()?));
-            let of_sqlite = || (!self.has_etcd()).then(|| Record::of_new_cluster(pod.stem(), 1));
+                self.api.config_maps.iter().find_map(|map| MembersRecord::parse(map.fact.members.as_ref()?));
+            let of_sqlite = || (!self.has_etcd()).then(|| MembersRecord::of_new_cluster(pod.stem(), 1));
             let Some(record) = record.or_else(of_sqlite) else { return };
             let Some(file) = record.files("").remove(&pod.name) else { return };
             if file.starts_with("new") && self.etcd.members.is_empty() {

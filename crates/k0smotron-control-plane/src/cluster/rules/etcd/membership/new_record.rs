@@ -3,16 +3,16 @@
 use super::{Claim, Membership};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::names::ordinal;
-use crate::cluster::model::record::{Phase, Record, RecordedLearner, RecordedMember};
+use crate::cluster::model::record::{MembersRecord, Phase, RecordedLearner, RecordedMember};
 
 impl Membership {
     /// The record after a look at the member list. What the former record knows of a member that still exists is kept.
     pub(super) fn new_record(
         &self,
         live: &MemberList,
-        before: Option<&Record>,
+        before: Option<&MembersRecord>,
         joining: Option<RecordedLearner>,
-    ) -> Record {
+    ) -> MembersRecord {
         let mut voters: Vec<_> = live.members.iter().filter(|member| !member.learner).collect();
         voters.sort_by_key(|member| ordinal(&member.name));
         let bootstrapping = before.filter(|before| before.phase == Phase::Bootstrapping);
@@ -78,6 +78,13 @@ impl Membership {
             .replace
             .clone()
             .filter(|name| done(name) || before.is_some_and(|before| before.replaced.as_ref() == Some(name)));
-        Record { phase: Phase::Running, cluster: live.cluster.clone(), members, joining, retired, replaced }
+        MembersRecord {
+            phase: Phase::Running,
+            cluster: live.cluster.clone(),
+            members,
+            joining,
+            retired,
+            replaced,
+        }
     }
 }

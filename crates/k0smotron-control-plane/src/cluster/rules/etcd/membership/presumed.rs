@@ -5,11 +5,11 @@
 
 use super::Membership;
 use crate::cluster::model::names::ordinal;
-use crate::cluster::model::record::{MOST_RECORDED, NO_CLAIM, Phase, Record, RecordedMember};
+use crate::cluster::model::record::{MOST_RECORDED, MembersRecord, NO_CLAIM, Phase, RecordedMember};
 
 impl Membership {
     /// That record, unless a quorum may still form in time and list the members itself.
-    pub(super) fn presumed_record(&self) -> Option<Record> {
+    pub(super) fn presumed_record(&self) -> Option<MembersRecord> {
         // A member that is still reading its log does not list itself yet.
         let (_, view) = self.views.iter().find(|(pod, view)| view.iter().any(|it| it.name == **pod))?;
         let voters = view.iter().filter(|it| !it.learner).map(|it| (&it.name, it.id.clone()));
@@ -30,7 +30,7 @@ impl Membership {
             voters.chain(unlisted.map(|claim| (&claim.pod, String::new()))).map(member).collect();
         members.sort_by_key(|member| ordinal(&member.name));
         let fits = (1..=MOST_RECORDED).contains(&members.len());
-        let record = Record { phase: Phase::Running, members, ..Record::default() };
+        let record = MembersRecord { phase: Phase::Running, members, ..MembersRecord::default() };
         (fits && (self.is_overdue || record.has_too_few_claims())).then_some(record)
     }
 

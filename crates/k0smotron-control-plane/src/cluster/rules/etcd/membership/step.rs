@@ -7,7 +7,7 @@ use k0s::quorum;
 use super::{CATCH_UP, Membership};
 use crate::cluster::model::members::{Member, MemberList};
 use crate::cluster::model::names::ordinal;
-use crate::cluster::model::record::{Phase, Record, RecordedLearner};
+use crate::cluster::model::record::{MembersRecord, Phase, RecordedLearner};
 use crate::cluster::rules::permits::Disruption;
 
 /// Why a member is removed whose volume is lost.
@@ -21,7 +21,7 @@ pub enum MemberStep {
     /// Nothing: all is as desired.
     Nothing,
     /// Write the record. The StatefulSet follows it.
-    Record(Record),
+    Record(MembersRecord),
     /// Set the replicas of the StatefulSet.
     Resize(i32),
     /// Add this pod to etcd as a learner.
@@ -135,7 +135,7 @@ impl Membership {
 
     fn without_record(&self) -> MemberStep {
         if self.claims.is_empty() && !self.is_kept {
-            return MemberStep::Record(Record::of_new_cluster(&self.set, self.desired));
+            return MemberStep::Record(MembersRecord::of_new_cluster(&self.set, self.desired));
         }
         match &self.live {
             Some(live) if !live.members.is_empty() => MemberStep::Record(self.new_record(live, None, None)),
@@ -149,7 +149,7 @@ impl Membership {
 
     /// Members are removed one at a time, and the id of the cluster stays. Otherwise somebody has started a member as a
     /// cluster of its own, and only a user knows which side has the data to keep.
-    fn vanished(&self, record: &Record, live: &MemberList) -> Option<MemberStep> {
+    fn vanished(&self, record: &MembersRecord, live: &MemberList) -> Option<MemberStep> {
         let listed = |name: &str| live.members.iter().any(|member| member.name == name);
         let vanished: Vec<_> = record.members.iter().filter(|known| !listed(&known.name)).collect();
         if vanished.len() <= 1 && record.cluster == live.cluster {
@@ -171,7 +171,7 @@ impl Membership {
     }
 
     /// What the record and the pods say while etcd has not been asked, or has not answered.
-    fn without_member_list(&self, record: &Record) -> MemberStep {
+    fn without_member_list(&self, record: &MembersRecord) -> MemberStep {
         if record.phase == Phase::Bootstrapping {
             let message = "the initial members of etcd are starting".to_owned();
             return if self.needs_member_list() {
@@ -191,7 +191,7 @@ impl Membership {
         }
     }
 
-    fn learner(&self, record: &Record, live: &MemberList, learner: &Member) -> MemberStep {
+    fn learner(&self, record: &MembersRecord, live: &MemberList, learner: &Member) -> MemberStep {
         let name = &learner.name;
         let known = record.joining.as_ref().filter(|joining| joining.id == learner.id);
         let present = self
@@ -253,7 +253,7 @@ impl Membership {
     }
 
     /// Rule 6: first pods without a member, then their PVCs.
-    fn leftovers(&self, record: &Record) -> Option<MemberStep> {
+    fn leftovers(&self, record: &MembersRecord) -> Option<MemberStep> {
         let needed = record.pods();
         if self.replicas.is_some_and(|replicas| replicas != needed) {
             return Some(MemberStep::Resize(needed));
@@ -317,7 +317,7 @@ impl Membership {
     }
 
     /// Rules 8 and 9.
-    fn resize(&self, record: &Record, voters: &[&Member], healthy: usize) -> MemberStep {
+    fn resize(&self, record: &MembersRecord, voters: &[&Member], healthy: usize) -> MemberStep {
         let size = i32::try_from(voters.len()).unwrap_or(i32::MAX);
         if size < self.desired {
             if healthy < voters.len() {
