@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use api::backup::{Before, SNAPSHOT_BEFORE_DELETION};
 use kube::{Api, ResourceExt as _};
-use reconcile::{Cache, Context, Effect, Guard, Next, ObjectId, Plan, Reconcile, part_of};
+use reconcile::{Cache, Context, Effect, Guard, ObjectId, Plan, Reconcile, Requeue, part_of};
 use serde_json::json;
 use snapshot_access::before::{Facts, Gate};
 use snapshot_access::{ControlPlane, Snapshots};
@@ -18,7 +18,7 @@ use crate::release::{Held, HeldAccount, HeldSecret};
 use crate::schedule::Scheduled;
 
 /// A Secret is watched only once it has the label.
-const LOOK_FOR_SECRET: Next = Next::In(Duration::from_mins(1));
+const LOOK_FOR_SECRET: Requeue = Requeue::In(Duration::from_mins(1));
 
 #[derive(Debug, Default)]
 pub struct Holds {
@@ -107,7 +107,7 @@ impl Holds {
         }));
         for (what, uid) in &self.objects {
             let Some(uid) = uid else {
-                plan.next = plan.next.or_sooner(LOOK_FOR_SECRET);
+                plan.requeue = plan.requeue.or_sooner(LOOK_FOR_SECRET);
                 continue;
             };
             // An apply, so that clusters with the same Secrets do not conflict.

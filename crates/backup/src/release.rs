@@ -12,8 +12,8 @@ use k8s_openapi::api::core::v1::{Secret, ServiceAccount};
 use kube::ResourceExt as _;
 use kube::api::ObjectMeta;
 use reconcile::{
-    Cache, Context, Controller, Effect, Entry, FieldManager, Guard, Key, Next, ObjectId, Plan, Primary,
-    Reconcile, Triggers,
+    Cache, Context, Controller, Effect, Entry, FieldManager, Guard, Key, ObjectId, Plan, Primary, Reconcile,
+    Requeue, Triggers,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -97,8 +97,11 @@ pub fn plan<K: Scheduled, H: Held>(Observed { object, users_leave, now }: &Obser
         }
         let left = GRACE - now.duration_since(deleted.0);
         if left.is_positive() {
-            let next = Next::In(left.unsigned_abs());
-            return Plan { next, ..Plan::nothing("WaitingForDeletion", "its cluster may be deleted next") };
+            let requeue = Requeue::In(left.unsigned_abs());
+            return Plan {
+                requeue,
+                ..Plan::nothing("WaitingForDeletion", "its cluster may be deleted next")
+            };
         }
     }
     let others: Vec<_> = object.finalizers().iter().filter(|it| *it != K::IN_USE).collect();

@@ -9,7 +9,7 @@ use api::snapshot::{SCHEDULED, SETTINGS};
 use api::{HostedCluster, K0sControlPlane, Schedule, Snapshot};
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
-use reconcile::{Cache, Context, Controller, Effect, FieldManager, Next, Plan, Reconcile, Triggers};
+use reconcile::{Cache, Context, Controller, Effect, FieldManager, Plan, Reconcile, Requeue, Triggers};
 use snapshot_access::{ControlPlane, Snapshots};
 
 use crate::holds::{self, Holds};
@@ -110,15 +110,15 @@ pub fn plan(observed: &Observed) -> Plan<()> {
     match due(observed) {
         None => settled,
         Some(due) if due > *now => {
-            Plan { next: Next::In(due.duration_since(*now).unsigned_abs()), ..settled }
+            Plan { requeue: Requeue::In(due.duration_since(*now).unsigned_abs()), ..settled }
         }
         Some(_) => {
             let name = format!("{cluster}-{}", now.strftime("%Y%m%d-%H%M"));
             let trigger = if regular(observed) > Some(*now) { SETTINGS } else { SCHEDULED };
             let effects = vec![Effect::create(snapshot_access::request(namespace, &name, cluster, trigger))];
             // If the name is taken, the next minute has another one. That also limits what an outdated cache can create.
-            let next = Next::In(std::time::Duration::from_secs(20));
-            Plan { effects, next, ..Plan::nothing("CreateSnapshot", format!("Creating Snapshot {name}")) }
+            let requeue = Requeue::In(std::time::Duration::from_secs(20));
+            Plan { effects, requeue, ..Plan::nothing("CreateSnapshot", format!("Creating Snapshot {name}")) }
         }
     }
 }

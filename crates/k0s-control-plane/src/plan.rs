@@ -110,7 +110,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         .chain(content::warnings(observed))
         .chain(health_paths::warning(observed));
     plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
-    plan.next = upkeep::next(observed, &facts).or_sooner(recovery::next(observed)).or_sooner(plan.next);
+    plan.requeue = upkeep::next(observed, &facts).or_sooner(recovery::next(observed)).or_sooner(plan.requeue);
     if let Some(wait) = before::due(observed, reason) {
         wait.add_to(&mut plan, observed.now);
     }
@@ -133,7 +133,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
 fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reason: Reason) -> OwnPlan {
     plan.disruptive = !plan.effects.is_empty();
     if observed.take_over_blocker.is_some() {
-        plan.next = reconcile::Next::In(std::time::Duration::from_mins(1));
+        plan.requeue = reconcile::Requeue::In(std::time::Duration::from_mins(1));
     }
     if plan.disruptive {
         plan.events = take_over::events(observed);
@@ -151,7 +151,7 @@ fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reaso
 
 fn add_encryption(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
     let next = keyring::next(observed, facts);
-    plan.next = keyring::look_again(observed, &next);
+    plan.requeue = keyring::requeue(observed, &next);
     plan.independent.extend(observed.machines.iter().filter_map(|it| keyring::record(observed, it)));
     plan.independent.extend(keyring::keep(observed));
     if let encryption::Next::Rewrite(pass, _) = next {

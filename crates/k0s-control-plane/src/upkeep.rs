@@ -6,7 +6,7 @@ use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::{Resource, ResourceExt};
 use membership::{Facts, JoinRecord, Members};
-use reconcile::{Effect, Guard, Next, ObjectId, Tie};
+use reconcile::{Effect, Guard, ObjectId, Requeue, Tie};
 use serde_json::json;
 use workload::keys;
 
@@ -80,7 +80,7 @@ fn own_template(observed: &Observed, cluster: &Cluster) -> Option<Effect<Action>
 }
 
 /// When time alone changes a decision or a message.
-pub fn next(observed: &Observed, facts: &Facts) -> Next {
+pub fn next(observed: &Observed, facts: &Facts) -> Requeue {
     let of_messages = facts.machines.iter().map(|machine| match machine.record {
         JoinRecord::Joining(since) => since.checked_add(SLOW_JOIN).ok(),
         JoinRecord::Joined(at) => at.checked_add(AVAILABLE_AFTER).ok(),
@@ -115,5 +115,5 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     waits
         .chain(polls.into_iter().flatten())
         .min()
-        .map_or(Next::OnChange, |wait| Next::In(wait.min(LONGEST_TIMER)))
+        .map_or(Requeue::OnChange, |wait| Requeue::In(wait.min(LONGEST_TIMER)))
 }

@@ -13,7 +13,7 @@ use reconcile::{Context, clock};
 use crate::mode::Mode;
 
 /// Go renews its Lease at this interval.
-const LOOK_AGAIN: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 const REMEDY: &str =
     "scale its Deployment to 0, or set --leader-election-id if the two managers have different objects";
@@ -25,7 +25,7 @@ pub async fn give_way(context: &Context, mode: Mode, namespace: &str) {
     let Some(holder) = active(&api, mode).await else { return };
     let stopped = async move {
         while active(&api, mode).await.is_some() {
-            clock::sleep(LOOK_AGAIN).await;
+            clock::sleep(POLL_INTERVAL).await;
         }
     };
     let scope = context.scope();
@@ -60,6 +60,6 @@ async fn active(api: &Api<Lease>, mode: Mode) -> Option<String> {
             }
             Err(error) => tracing::warn!(%error, "cannot list the Leases yet"),
         }
-        clock::sleep(LOOK_AGAIN).await;
+        clock::sleep(POLL_INTERVAL).await;
     }
 }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::clock;
 use crate::controller::{Controller, Reconcile};
 use crate::driver::{Driver, Failure};
-use crate::effect::{Condition, Effect, Guard, Next, Plan};
+use crate::effect::{Condition, Effect, Guard, Plan, Requeue};
 use crate::entry::{Entry, Key};
 use crate::errors::{for_users, is_conflict};
 use crate::events::reference;
@@ -42,7 +42,7 @@ impl<C: Controller> Driver<C> {
         observed: &C::Observed,
         mut plan: Plan<C::Status, C::Action>,
         writer: &Arc<Writer>,
-    ) -> Result<Next, Failure> {
+    ) -> Result<Requeue, Failure> {
         let key = &reconcile.key;
         let Done { changed, mut failures, outdated } =
             self.effects(entry, reconcile, observed, &plan, writer).await;
@@ -50,11 +50,11 @@ impl<C: Controller> Driver<C> {
         // another object has taken the name during this reconcile.
         let replaced = self.primary.get(key).is_some_and(|now| now.uid() != entry.uid());
         if replaced {
-            return Ok(self.look_again(key));
+            return Ok(self.requeue(key));
         }
         if let Some(conflict) = outdated {
             self.count_conflict(entry, &conflict, writer).await;
-            return Ok(self.look_again(key));
+            return Ok(self.requeue(key));
         }
         let failed_before = self.remember(key, |memory| {
             (memory.outdated, memory.conflicts) = (0, 0);
@@ -82,7 +82,7 @@ impl<C: Controller> Driver<C> {
             if !changed {
                 self.clear_failure(key, &live, writer).await?;
             }
-            return Ok(Next::OnChange);
+            return Ok(Requeue::OnChange);
         }
         // A reconcile that has changed something is followed by one that sees the result and writes the status. So
         // there is one write less.
@@ -99,8 +99,8 @@ impl<C: Controller> Driver<C> {
         failures.sort_by_key(|(_, explained)| explained.is_some());
         match failures.into_iter().next() {
             Some((error, explained)) => Err(Failure { error, explained: explained.is_some() }),
-            None if changed => Ok(Next::In(Duration::ZERO)),
-            None => Ok(plan.next),
+            None if changed => Ok(Requeue::In(Duration::ZERO)),
+            None => Ok(plan.requeue),
         }
     }
 

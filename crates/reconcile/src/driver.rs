@@ -25,7 +25,7 @@ use crate::client::NoAnswer;
 use crate::clock;
 use crate::context::Context;
 use crate::controller::{Controller, Reads, Reconcile};
-use crate::effect::{Event, Next};
+use crate::effect::{Event, Requeue};
 use crate::entry::{Change, Entry, Key};
 use crate::events::reference;
 use crate::expected::{self, Expected};
@@ -268,9 +268,9 @@ impl<C: Controller> Driver<C> {
     }
 
     /// When the next reconcile comes. Publishes an event about a failure.
-    async fn after(&self, key: &Key, object: &ObjectReference, result: Result<Next, Failure>) -> Outcome {
+    async fn after(&self, key: &Key, object: &ObjectReference, result: Result<Requeue, Failure>) -> Outcome {
         match result {
-            Ok(next) => {
+            Ok(requeue) => {
                 self.remember(key, |memory| (memory.failures, memory.reported_failure) = (0, None));
                 if let Some(period) = self.context.sync_period() {
                     self.enqueue(key.clone(), Lane::Backlog, clock::jittered(period));
@@ -278,7 +278,7 @@ impl<C: Controller> Driver<C> {
                 if let Some(after) = self.remember(key, |memory| memory.lasting.next(clock::instant())) {
                     self.enqueue(key.clone(), Lane::Begun, after);
                 }
-                let Next::In(after) = next else { return Outcome::Success };
+                let Requeue::In(after) = requeue else { return Outcome::Success };
                 self.enqueue(key.clone(), Lane::Begun, after);
                 if after.is_zero() { Outcome::Requeue } else { Outcome::RequeueAfter }
             }
@@ -303,7 +303,12 @@ impl<C: Controller> Driver<C> {
     }
 
     /// Steps 1 to 4 of a reconcile.
-    async fn look(&self, key: &Key, entry: &Entry<C::Kind>, writer: &Arc<Writer>) -> Result<Next, Failure> {
+    async fn look(
+        &self,
+        key: &Key,
+        entry: &Entry<C::Kind>,
+        writer: &Arc<Writer>,
+    ) -> Result<Requeue, Failure> {
         let object = as_json(&entry.fact)?;
         let (features, status) = (self.features(entry, &object), into_status(object));
         // Before the pause, whose condition would replace the only trace of a rollback.
@@ -313,21 +318,21 @@ impl<C: Controller> Driver<C> {
         if let Some(why) = self.paused(entry) {
             self.record_wait(key, None);
             if !C::REPORTS_PAUSE {
-                return Ok(Next::OnChange);
+                return Ok(Requeue::OnChange);
             }
             let paused = pause::condition(Some(why));
             self.write_condition(key, &status, entry.generation(), &paused, writer).await?;
-            return Ok(Next::OnChange);
+            return Ok(Requeue::OnChange);
         }
-        if let Some(next) = self.record_features(entry, &features, false, writer).await? {
-            return Ok(next);
+        if let Some(requeue) = self.record_features(entry, &features, false, writer).await? {
+            return Ok(requeue);
         }
-        let next = self.work(key, entry, status, writer).await?;
+        let requeue = self.work(key, entry, status, writer).await?;
         let settled = Progress::Settled(entry.generation());
         if C::REPORTS_PAUSE && self.remember(key, |memory| memory.progress == settled) {
-            return Ok(self.record_features(entry, &features, true, writer).await?.unwrap_or(next));
+            return Ok(self.record_features(entry, &features, true, writer).await?.unwrap_or(requeue));
         }
-        Ok(next)
+        Ok(requeue)
     }
 
     /// Steps 2 to 4.
@@ -337,7 +342,7 @@ impl<C: Controller> Driver<C> {
         entry: &Entry<C::Kind>,
         mut status: serde_json::Value,
         writer: &Arc<Writer>,
-    ) -> Result<Next, Failure> {
+    ) -> Result<Requeue, Failure> {
         let live;
         let mut entry = entry;
         let mut reconcile = Reconcile {
@@ -353,13 +358,13 @@ impl<C: Controller> Driver<C> {
             self.controller.observe(&reconcile).await.context("cannot read the current state")?;
         let mut plan = self.controller.plan(&observed);
         if plan.disruptive {
-            let Some(read) = self.primary.get_live(key).await? else { return Ok(Next::OnChange) };
+            let Some(read) = self.primary.get_live(key).await? else { return Ok(Requeue::OnChange) };
             live = read;
             entry = &live;
             status = status_of(&entry.fact)?;
             if self.paused(entry).is_some() {
                 // The watch is about to deliver that, and the next reconcile reports it.
-                return Ok(self.look_again(key));
+                return Ok(self.requeue(key));
             }
             // With the same time and random number, the effects can only differ because something has changed.
             reconcile = Reconcile {
@@ -376,7 +381,7 @@ impl<C: Controller> Driver<C> {
             let second = self.controller.plan(&observed);
             if (&second.effects, &second.independent) != (&plan.effects, &plan.independent) {
                 tracing::info!(step = plan.step, live = second.step, "live reads lead to another decision");
-                return Ok(self.look_again(key));
+                return Ok(self.requeue(key));
             }
             plan = second;
         }
@@ -386,14 +391,14 @@ impl<C: Controller> Driver<C> {
     }
 
     /// When to decide again after a decision that was based on outdated caches.
-    pub(crate) fn look_again(&self, key: &Key) -> Next {
+    pub(crate) fn requeue(&self, key: &Key) -> Requeue {
         const DOUBLINGS: u32 = 6;
         let before = self.remember(key, |memory| {
             let before = memory.outdated;
             memory.outdated = DOUBLINGS.min(before + 1);
             before
         });
-        Next::In(RETRY_OUTDATED * (1 << before))
+        Requeue::In(RETRY_OUTDATED * (1 << before))
     }
 
     /// Why an object is paused, if it is.

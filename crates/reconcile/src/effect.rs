@@ -126,14 +126,14 @@ impl ObjectId {
 
 /// When to reconcile again. A change of something that is watched triggers a reconcile in any case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum Requeue {
     /// When something that is watched changes.
     OnChange,
     /// After this time, or when something that is watched changes.
     In(Duration),
 }
 
-impl Next {
+impl Requeue {
     /// The earlier of the two.
     #[must_use]
     pub fn or_sooner(self, other: Self) -> Self {
@@ -285,7 +285,7 @@ pub struct Plan<Status, Action = Infallible> {
     /// All conditions, in the order in which they are shown. The driver adds `Paused`, unless the list is empty.
     pub conditions: Vec<Condition>,
     /// When to reconcile again.
-    pub next: Next,
+    pub requeue: Requeue,
     /// The name of the step that was decided, one CamelCase word. It is the value of a metric label, so there must not
     /// be many of them. `Settled` means that there is nothing to wait for.
     pub step: &'static str,
@@ -306,7 +306,7 @@ impl<Status, Action> Plan<Status, Action> {
             independent: Vec::new(),
             status: None,
             conditions: Vec::new(),
-            next: Next::OnChange,
+            requeue: Requeue::OnChange,
             step,
             message: message.into(),
             events: Vec::new(),

@@ -65,7 +65,7 @@ pub use client::client;
 pub use context::{Context, Missing, SHUTDOWN_GRACE, Scope, WATCH_FILTER_LABEL};
 pub use controller::{Controller, Primary, Reads, Reconcile};
 pub use driver::run;
-pub use effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
+pub use effect::{Condition, ConditionStatus, Effect, Event, Guard, ObjectId, Plan, PublishWhen, Requeue};
 pub use entry::{Change, Entry, Key};
 pub use errors::{Unreached, error_chain, for_users};
 pub use features::unknown_features;

@@ -7,7 +7,7 @@ use cluster_api::reason;
 
 use crate::controller::Controller;
 use crate::driver::{Driver, Failure};
-use crate::effect::{Condition, ConditionStatus, Event, Next};
+use crate::effect::{Condition, ConditionStatus, Event, Requeue};
 use crate::entry::{Key, Unreadable};
 use crate::status;
 use crate::writer::Writer;
@@ -18,16 +18,16 @@ impl<C: Controller> Driver<C> {
         key: &Key,
         object: &Unreadable,
         writer: &Arc<Writer>,
-    ) -> Result<Next, Failure> {
+    ) -> Result<Requeue, Failure> {
         // The status belongs to another controller, so the cause is only in the log.
         if !C::REPORTS_PAUSE {
-            return Ok(Next::OnChange);
+            return Ok(Requeue::OnChange);
         }
-        let Some(live) = self.primary.status_live(key).await? else { return Ok(Next::OnChange) };
+        let Some(live) = self.primary.status_live(key).await? else { return Ok(Requeue::OnChange) };
         if let Some(hold) = self.hold_of_unreadable(object) {
             self.report_hold(object, &live, &hold, writer).await?;
             // Each reconcile of an unreadable object sends a request.
-            return Ok(Next::In(Duration::from_mins(1)));
+            return Ok(Requeue::In(Duration::from_mins(1)));
         }
         let message =
             format!("the object cannot be read and is left alone until it is corrected: {}", object.fact);
@@ -38,6 +38,6 @@ impl<C: Controller> Driver<C> {
             self.send(&reference, "Reject", &Event::of(&condition, true)).await;
         }
         self.write_condition(key, &live, object.generation(), &condition, writer).await?;
-        Ok(Next::OnChange)
+        Ok(Requeue::OnChange)
     }
 }

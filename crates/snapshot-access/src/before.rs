@@ -21,7 +21,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::api::{ApiResource, DynamicObject, PostParams};
 use kube::{Api, ResourceExt as _};
-use reconcile::{Effect, Key, Next, Plan};
+use reconcile::{Effect, Key, Plan, Requeue};
 
 use crate::{ControlPlane, Snapshots, request};
 
@@ -286,7 +286,7 @@ impl Wait {
     pub fn add_to<Status, Action>(&self, plan: &mut Plan<Status, Action>, now: Timestamp) {
         plan.independent.extend(self.request.clone().filter(|_| !plan.disruptive).map(Effect::create));
         if let Some(again) = self.again {
-            plan.next = plan.next.or_sooner(Next::In(again.duration_since(now).unsigned_abs()));
+            plan.requeue = plan.requeue.or_sooner(Requeue::In(again.duration_since(now).unsigned_abs()));
         }
     }
 }

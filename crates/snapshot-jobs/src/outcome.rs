@@ -38,7 +38,7 @@ pub enum Outcome {
         /// What it does or waits for.
         message: String,
         /// When it counts as failed unless something changes.
-        look_again: Option<Timestamp>,
+        requeue: Option<Timestamp>,
     },
     /// It has done its work.
     Done(Report),
@@ -245,10 +245,10 @@ pub fn outcome<'a>(job: &JobFacts, pods: impl IntoIterator<Item = &'a PodFacts>,
                 format!("the pod of Job {name} has not started{why}"),
             )
         }
-        (None, _) => return Outcome::Running { message: format!("Job {name} is running"), look_again: None },
+        (None, _) => return Outcome::Running { message: format!("Job {name} is running"), requeue: None },
     };
     match since.checked_add(timeout) {
-        Ok(limit) if now < limit => Outcome::Running { message, look_again: Some(limit) },
+        Ok(limit) if now < limit => Outcome::Running { message, requeue: Some(limit) },
         _ => Outcome::Failed(Failure::new(cause, message)),
     }
 }

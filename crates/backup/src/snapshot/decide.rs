@@ -107,9 +107,7 @@ pub fn decide(observed: &Observed) -> Step {
         None => observed.job(record.stage).map(|job| &job.outcome),
     };
     match outcome {
-        Some(Outcome::Running { message, look_again }) => {
-            Step::Follow(record.stage, message.clone(), *look_again)
-        }
+        Some(Outcome::Running { message, requeue }) => Step::Follow(record.stage, message.clone(), *requeue),
         Some(Outcome::Failed(failure)) => after_failure(observed, record, failure),
         Some(Outcome::Done(report)) => advance(record, report),
         None if matches!(record.stage, Stage::Take | Stage::TakeOnNode) => upload(observed),
@@ -268,10 +266,10 @@ fn finished(observed: &Observed) -> Step {
         None => Step::Settled,
         Some((Outcome::Done(_), _)) => Step::Delete,
         // A Job that is stopped may have deleted the file already, so only a restore is worth that doubt.
-        Some((Outcome::Running { message, look_again }, _))
+        Some((Outcome::Running { message, requeue }, _))
             if observed.neighbours.iter().all(|it| it.restore.as_ref() != Some(&name)) =>
         {
-            Step::Follow(Stage::DeleteFiles, message.clone(), *look_again)
+            Step::Follow(Stage::DeleteFiles, message.clone(), *requeue)
         }
         Some((Outcome::Failed(why), started)) if has_expired && last_success <= Some(started) => {
             Step::NotDeleted(why.to_string())

@@ -6,7 +6,7 @@ use api::reasons::snapshot::{events, ready};
 use api::{Snapshot, SnapshotStatus};
 use cluster_api::{Validate as _, ValidationError, reason};
 use kube::ResourceExt as _;
-use reconcile::{Condition, ConditionStatus, Effect, Event, Next, ObjectId, Plan, PublishWhen};
+use reconcile::{Condition, ConditionStatus, Effect, Event, ObjectId, Plan, PublishWhen, Requeue};
 
 use super::decide::{Action, Step, decide};
 use super::observe::Observed;
@@ -30,10 +30,12 @@ pub fn plan(observed: &Observed) -> Plan<SnapshotStatus, Action> {
     plan.status =
         Some(SnapshotStatus { observed_generation: snapshot.metadata.generation, conditions: Vec::new() });
     match step {
-        Step::Queue(_) | Step::Wait(_) | Step::Follow(Stage::TakeOnNode, ..) => plan.next = Next::In(POLL),
-        Step::Follow(..) if observed.hosting.is_some() => plan.next = Next::In(POLL),
+        Step::Queue(_) | Step::Wait(_) | Step::Follow(Stage::TakeOnNode, ..) => {
+            plan.requeue = Requeue::In(POLL);
+        }
+        Step::Follow(..) if observed.hosting.is_some() => plan.requeue = Requeue::In(POLL),
         Step::Follow(_, _, Some(time)) => {
-            plan.next = Next::In(time.duration_since(observed.now).unsigned_abs().max(POLL));
+            plan.requeue = Requeue::In(time.duration_since(observed.now).unsigned_abs().max(POLL));
         }
         Step::Settled | Step::Follow(..) => {}
         Step::NotDeleted(why) => {
@@ -53,7 +55,7 @@ pub fn plan(observed: &Observed) -> Plan<SnapshotStatus, Action> {
         Step::Act(action) => {
             plan.disruptive = action == Action::StartJob(Stage::DeleteFiles);
             plan.effects.push(Effect::Act(action));
-            plan.next = Next::In(POLL);
+            plan.requeue = Requeue::In(POLL);
         }
     }
     plan

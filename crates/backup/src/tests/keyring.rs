@@ -21,7 +21,7 @@ fn observed(is_desired: bool, reason: Option<&str>) -> Observed {
         cluster["status"]["conditions"][1]["reason"] = json!(reason);
     }
     let subject = Subject::of(&from_value::<HostedCluster>(cluster).unwrap());
-    Observed { subject: Some(subject), ..observed(vec![pending(1)]) }
+    Observed { subject: Some(subject), ..super::observed(vec![pending(1)]) }
 }
 
 #[test]

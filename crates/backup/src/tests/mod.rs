@@ -85,7 +85,7 @@ fn observed(siblings: Vec<Snapshot>) -> Observed {
 }
 
 fn running() -> Outcome {
-    Outcome::Running { message: "running".into(), look_again: None }
+    Outcome::Running { message: "running".into(), requeue: None }
 }
 
 fn set_job(observed: &mut Observed, stage: Stage, outcome: Outcome) {

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 
 use super::*;
 use crate::release::{HeldSecret, Observed, plan};
@@ -19,11 +19,11 @@ fn h162_a_deleted_secret_stays_only_for_a_cluster_that_goes_too() {
         })
     };
     for (stays, next) in [
-        (of(None, &[false]), Next::OnChange),
-        (of(Some(3), &[false]), Next::In(Duration::from_secs(7))),
-        (of(Some(900), &[false, true]), Next::OnChange),
+        (of(None, &[false]), Requeue::OnChange),
+        (of(Some(3), &[false]), Requeue::In(Duration::from_secs(7))),
+        (of(Some(900), &[false, true]), Requeue::OnChange),
     ] {
-        assert_eq!((stays.effects.len(), stays.next), (0, next));
+        assert_eq!((stays.effects.len(), stays.requeue), (0, next));
     }
     for goes in [of(None, &[]), of(Some(0), &[]), of(Some(10), &[false])] {
         let [Effect::Patch { patch, .. }] = &goes.effects[..] else { panic!("{goes:?}") };

@@ -154,8 +154,8 @@ fn a_refused_deletion_is_reported_and_repeated_after_the_next_success() {
     set_job(&mut observed, Stage::DeleteFiles, Outcome::Failed(Failure::new(Cause::AccessDenied, "denied")));
     let plan = plan(&observed);
     assert_eq!(
-        (&*plan.events[0].reason, plan.effects.len(), plan.next),
-        ("NotDeleted", 0, reconcile::Next::OnChange)
+        (&*plan.events[0].reason, plan.effects.len(), plan.requeue),
+        ("NotDeleted", 0, reconcile::Requeue::OnChange)
     );
     observed.siblings.push(stored(4));
     assert_eq!(decide(&observed), STOP);

@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use snapshot_access::{backup_ready, request};
 
 use super::*;
@@ -30,7 +30,9 @@ fn s_5_one_snapshot_makes_up_for_a_missed_day() {
     assert_eq!(plan(&observed(vec![stored(2)], 1450)).effects.len(), 1);
     assert_eq!(due(&observed(vec![stored(2), pending(1450)], 2000)), None);
     let after = plan(&observed(vec![stored(2), stored(1450)], 1451));
-    assert!(after.effects.is_empty() && matches!(after.next, Next::In(time) if time.as_secs() > 49 * 60));
+    assert!(
+        after.effects.is_empty() && matches!(after.requeue, Requeue::In(time) if time.as_secs() > 49 * 60)
+    );
 }
 
 #[test]

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use api::snapshot::{Database, FINAL};
-use reconcile::{ConditionStatus, Key, Next};
+use reconcile::{ConditionStatus, Key, Requeue};
 use snapshot_format::{Cause, Failure, Report};
 use snapshot_jobs::Source;
 use workload::Reach;
@@ -60,7 +60,7 @@ fn run(observed: &mut Observed, failing: Option<Stage>) -> Vec<Stage> {
                 }
             }
             Action::Complete => {
-                snapshot.spec.stored = observed.record.clone().map(|(record, _)| record.draft)
+                snapshot.spec.stored = observed.record.clone().map(|(record, _)| record.draft);
             }
             Action::Fail(why) => drop(snapshot.annotations_mut().insert(FAILED.into(), why.to_string())),
             Action::RemoveJob(stage) => observed.jobs.retain(|(of, _)| *of != stage),
@@ -68,7 +68,10 @@ fn run(observed: &mut Observed, failing: Option<Stage>) -> Vec<Stage> {
             Action::Keep => panic!("nothing was restored"),
         }
     }
-    assert_eq!((observed.jobs.len(), &observed.record, plan(observed).next), (0, &None, Next::OnChange));
+    assert_eq!(
+        (observed.jobs.len(), &observed.record, plan(observed).requeue),
+        (0, &None, Requeue::OnChange)
+    );
     ran
 }
 
@@ -114,7 +117,10 @@ fn what_may_come_by_itself_is_waited_for_but_not_for_ever() {
         (on_node(Reach::Yes(running())), 70, "JobFailed"),
     ] {
         observed.now = at(minutes);
-        assert!(plan(&observed).effects.is_empty() && plan(&observed).next != Next::OnChange, "{reason}");
+        assert!(
+            plan(&observed).effects.is_empty() && plan(&observed).requeue != Requeue::OnChange,
+            "{reason}"
+        );
         observed.now = at(minutes + 1);
         assert_eq!(failure(&observed), reason);
     }
@@ -143,7 +149,7 @@ fn a_file_is_never_paired_with_other_keys() {
 #[test]
 fn the_snapshot_of_another_manager_is_left_alone() {
     let plan = plan(&Observed { is_filtered: true, subject: None, now: at(99), ..in_stage(Stage::ReadBack) });
-    assert_eq!((plan.effects, plan.status, plan.next), (Vec::new(), None, Next::OnChange));
+    assert_eq!((plan.effects, plan.status, plan.requeue), (Vec::new(), None, Requeue::OnChange));
 }
 
 #[test]

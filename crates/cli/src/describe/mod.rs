@@ -23,7 +23,7 @@ use crate::management::Management;
 use crate::output;
 use tree::Report;
 
-const LOOK_AGAIN: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(clap::Args)]
 pub struct Options {
@@ -51,7 +51,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
             return Ok(());
         }
         shown = loop {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             match report(management, &target).await {
                 Ok(report) if report == shown => {}
                 Ok(report) => break report,

@@ -157,7 +157,7 @@ async fn fill(
     cluster: &Value,
     (set, pod): (&Value, &Value),
     claim: Result<Value, &str>,
-    timeout: Duration,
+    start_timeout: Duration,
     signals: &mut Signals,
 ) -> Result<()> {
     let (claims, pods) = (kind::<PersistentVolumeClaim>(), kind::<Pod>());
@@ -183,12 +183,14 @@ async fn fill(
         let runs = |state: Option<Value>| {
             Ok((state.context("somebody has deleted its pod")?["status"]["phase"] == "Running").then_some(()))
         };
-        timeout(timeout, management.watch(&pods, &receiver, runs)).await.ok().with_context(|| {
-            format!(
-                "the PVC could not be mounted; see `{}`",
-                management.kubectl("events", &format!("--for pod/{}", name(&receiver)))
-            )
-        })??;
+        timeout(start_timeout, management.watch(&pods, &receiver, runs)).await.ok().with_context(
+            || {
+                format!(
+                    "the PVC could not be mounted; see `{}`",
+                    management.kubectl("events", &format!("--for pod/{}", name(&receiver)))
+                )
+            },
+        )??;
         output::note("Copying the database; the API pauses until the new pod is Ready");
         let copied = async {
             copy::copy(management, pod, &receiver, &database).await?;

@@ -29,7 +29,7 @@ use decide::{Fact, Policy, Step};
 use fingerprint::Fingerprint;
 use spare::{FREE, PREPARING, RECIPE, STATE, Spare};
 
-const LOOK_AGAIN: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The pause after a start has failed. It doubles with each further failure, up to the second time.
 const BACKOFF: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(5));
 
@@ -108,7 +108,7 @@ impl Keeper<'_> {
         let mut first_pause = Duration::ZERO;
         loop {
             // A start that ends meanwhile counts twice for this round, which is better than not at all.
-            let (starting, wait) = (starts.len(), std::mem::replace(&mut first_pause, LOOK_AGAIN));
+            let (starting, wait) = (starts.len(), std::mem::replace(&mut first_pause, POLL_INTERVAL));
             let mut round = Box::pin(async move {
                 sleep(wait).await;
                 self.tend(starting).await

@@ -32,7 +32,7 @@ const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Pr
 /// A change of this annotation makes the kubelet fill the token's volume now, and not a minute later.
 const TOKEN_ISSUED: &str = "k0smotron.io/token-issued";
 const CREATED: &str = "/metadata/creationTimestamp";
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The names of the workers' pods, which are also those of their Nodes.
 pub fn names(hosted: &Value, options: &Options) -> Vec<String> {
@@ -153,7 +153,7 @@ pub async fn start(management: &Management, hosted: &Value, options: &Options) -
     // The pod of a former cluster with this name may still be there.
     let is_own = |pod: &Value| !is_deleting(pod) && text(pod, CREATED) >= text(hosted, CREATED);
     let control_plane = loop {
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let all = patiently(|| management.list(&pods, &labels)).await?;
         let has_image = |it: &Value| it["name"] == "controller" && !text(it, "/imageID").is_empty();
         if let Some(found) = all.into_iter().find(|pod| is_own(pod) && containers(pod).any(has_image)) {

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource as _;
 use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Effect, Next, Plan};
+use reconcile::{Effect, Plan, Requeue};
 use serde_json::json;
 
 use super::decide::{Start, Step, Wait, decide};
@@ -32,27 +32,27 @@ pub fn plan(observed: &Observed) -> HostPlan<Start> {
     match decide(observed) {
         Step::Host(step) => common::plan(host, step),
         Step::Wait(wait) => {
-            Plan { next: retry(&wait), ..common::report(host, "Wait", status::waiting(observed, &wait)) }
+            Plan { requeue: retry(&wait), ..common::report(host, "Wait", status::waiting(observed, &wait)) }
         }
         Step::TakeLock(machine) => Plan {
             effects: vec![Effect::create(lock(observed, &machine))],
             disruptive: true,
-            next: Next::In(RACE_RETRY),
+            requeue: Requeue::In(RACE_RETRY),
             ..common::report(host, "TakeLock", generating(host))
         },
         Step::MakeData(start) => {
-            Plan { disruptive: true, next: Next::In(RACE_RETRY), ..common::make_data(host, start) }
+            Plan { disruptive: true, requeue: Requeue::In(RACE_RETRY), ..common::make_data(host, start) }
         }
     }
 }
 
 /// When to look again if nothing that is watched changes.
-fn retry(wait: &Wait) -> Next {
+fn retry(wait: &Wait) -> Requeue {
     match wait {
-        Wait::Deletion | Wait::Member => Next::OnChange,
-        Wait::Keys(_) | Wait::Tunnel => Next::In(CONTENT_RETRY),
-        Wait::FirstController(_) | Wait::AbandonedLock(_) => Next::In(LOCK_RETRY),
-        Wait::Address => Next::In(ADDRESS_RETRY),
+        Wait::Deletion | Wait::Member => Requeue::OnChange,
+        Wait::Keys(_) | Wait::Tunnel => Requeue::In(CONTENT_RETRY),
+        Wait::FirstController(_) | Wait::AbandonedLock(_) => Requeue::In(LOCK_RETRY),
+        Wait::Address => Requeue::In(ADDRESS_RETRY),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use cluster_api::ValidationError;
-use reconcile::Next;
+use reconcile::Requeue;
 use workload::Reach;
 
 use super::Spec;
@@ -22,7 +22,7 @@ pub enum HostStep {
     /// The data exists.
     Settled {
         /// When the token must be extended.
-        next: Next,
+        requeue: Requeue,
     },
     /// The Machine has joined, so it does not need the data, which no longer exists.
     Joined,
@@ -119,12 +119,12 @@ pub fn answered<T>(answer: Option<&Reach<T>>) -> Result<&T, HostStep> {
 fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep {
     let token = facts.data.as_ref().and_then(|data| data.token.as_ref());
     let Some(expires) = token.and_then(|token| token.expires) else {
-        return HostStep::Settled { next: Next::OnChange };
+        return HostStep::Settled { requeue: Requeue::OnChange };
     };
     if S::ROLE == k0s::Role::Worker && may_have_a_former_node(facts, owner) {
         // The host may still need the token. If the Node is its own after all, the token is removed when it expires.
         return match Duration::try_from(expires.duration_since(facts.now)) {
-            Ok(left) if !left.is_zero() => HostStep::Settled { next: Next::In(left) },
+            Ok(left) if !left.is_zero() => HostStep::Settled { requeue: Requeue::In(left) },
             _ => HostStep::RemoveToken,
         };
     }
@@ -134,7 +134,7 @@ fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep
     }
     let left = expires.duration_since(facts.now);
     match Duration::try_from(left - EXTEND_BELOW) {
-        Ok(wait) if !wait.is_zero() => HostStep::Settled { next: Next::In(wait) },
+        Ok(wait) if !wait.is_zero() => HostStep::Settled { requeue: Requeue::In(wait) },
         _ => HostStep::ExtendToken,
     }
 }

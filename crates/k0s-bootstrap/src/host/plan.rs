@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::ConfigStatus;
 use api::defaults::HostSpec;
 use api::reasons::worker_config::events;
-use reconcile::{Condition, Effect, Event, Next, Plan};
+use reconcile::{Condition, Effect, Event, Plan, Requeue};
 
 use super::act::Action;
 use super::decide::{HostStep, Wait};
@@ -36,26 +36,26 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
         HostStep::Ownerless => {
             Plan::nothing("Wait", "waiting for a Machine or MachinePool to own this config")
         }
-        HostStep::Settled { next } => Plan {
+        HostStep::Settled { requeue } => Plan {
             effects: Vec::from_iter(take_back(facts)),
-            next,
+            requeue,
             ..report(facts, "Settled", status::available(facts))
         },
         HostStep::Joined => report(facts, "Joined", status::joined::<S>()),
         HostStep::Occupied => warn(facts, "Occupied", status::occupied(facts)),
         HostStep::Reject(errors) => warn(facts, "Reject", status::invalid(&errors)),
         HostStep::Wait(wait) => {
-            let next = retry::<S>(&wait);
-            Plan { next, ..report(facts, "Wait", status::waiting(wait)) }
+            let requeue = retry::<S>(&wait);
+            Plan { requeue, ..report(facts, "Wait", status::waiting(wait)) }
         }
         HostStep::ExtendToken => Plan {
             effects: vec![Effect::Act(Action::ExtendToken)],
-            next: Next::In(TOKEN_RETRY),
+            requeue: Requeue::In(TOKEN_RETRY),
             ..report(facts, "ExtendToken", status::available(facts))
         },
         HostStep::RemoveToken => Plan {
             effects: vec![Effect::Act(Action::RemoveToken)],
-            next: Next::In(TOKEN_RETRY),
+            requeue: Requeue::In(TOKEN_RETRY),
             events: vec![Event::normal(
                 events::JOIN_TOKEN_REMOVED,
                 format!("{}, so its join token is removed", why_no_token(facts)),
@@ -113,12 +113,12 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
 }
 
 /// When to look again if nothing that is watched changes.
-fn retry<S: Spec>(wait: &Wait) -> Next {
+fn retry<S: Spec>(wait: &Wait) -> Requeue {
     match wait {
-        Wait::Cluster(_) | Wait::Infrastructure | Wait::Endpoint => Next::OnChange,
-        Wait::Content(_) | Wait::LessContent(_) | Wait::AdaptedJinja(_) => Next::In(CONTENT_RETRY),
-        Wait::WorkloadCluster(_) if S::ROLE == k0s::Role::Controller => Next::In(CONTROLLER_RETRY),
-        Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
+        Wait::Cluster(_) | Wait::Infrastructure | Wait::Endpoint => Requeue::OnChange,
+        Wait::Content(_) | Wait::LessContent(_) | Wait::AdaptedJinja(_) => Requeue::In(CONTENT_RETRY),
+        Wait::WorkloadCluster(_) if S::ROLE == k0s::Role::Controller => Requeue::In(CONTROLLER_RETRY),
+        Wait::WorkloadCluster(_) => Requeue::In(WORKLOAD_CLUSTER_RETRY),
     }
 }
 

@@ -21,7 +21,7 @@ const ATTEMPTS: u32 = 3;
 /// The pause after an attempt that failed.
 const PAUSE: Duration = Duration::from_secs(20);
 /// How often the cache is asked whether a join has ended.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const REQUEUE_AFTER: Duration = Duration::from_secs(1);
 
 /// The tokens of all configs that exist.
 #[derive(Default)]
@@ -102,7 +102,7 @@ async fn until_joined_or_released(machines: &Cache<Machine>, machine: &Key) {
     // The cache may not show the deletion yet.
     let mut waits = joining().is_some();
     while waits {
-        clock::sleep(LOOK_AGAIN).await;
+        clock::sleep(REQUEUE_AFTER).await;
         waits = joining().is_some_and(|it| it.deleting());
     }
 }

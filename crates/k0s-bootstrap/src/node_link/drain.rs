@@ -8,7 +8,7 @@ use std::time::Duration;
 use api::reasons::machine::events;
 use cluster_api::Machine;
 use jiff::SignedDuration;
-use reconcile::{Effect, Event, Guard, Next, ObjectId, Plan};
+use reconcile::{Effect, Event, Guard, ObjectId, Plan, Requeue};
 use serde_json::json;
 
 use super::act::Action;
@@ -20,7 +20,7 @@ const SKIP_VOLUMES: &str = "machine.cluster.x-k8s.io/exclude-wait-for-node-volum
 /// Longer than a reboot.
 const GRACE_PERIOD: SignedDuration = SignedDuration::from_mins(10);
 /// Changes of the Cluster trigger no Machine that has a Node.
-const LOOK_AGAIN: Duration = Duration::from_secs(20);
+const REQUEUE_AFTER: Duration = Duration::from_secs(20);
 
 pub(super) fn is_due(observed: &Observed) -> bool {
     observed.machine.silent_since.is_some_and(|since| observed.now.duration_since(since) >= GRACE_PERIOD)
@@ -33,7 +33,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<(), Action> {
     let nodes = observed.nodes.as_ref().and_then(workload::Reach::yes);
     if !is_due(observed) || nodes.is_none_or(|nodes| nodes.iter().any(|it| it.ready)) {
         return Plan {
-            next: Next::In(LOOK_AGAIN),
+            requeue: Requeue::In(REQUEUE_AFTER),
             ..Plan::nothing("Wait", "the Node of the deleted Machine may come back")
         };
     }

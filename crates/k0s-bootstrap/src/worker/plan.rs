@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api::reasons::worker_config::events;
-use reconcile::{Effect, Event, Guard, Next, Plan};
+use reconcile::{Effect, Event, Guard, Plan, Requeue};
 use serde_json::json;
 
 use super::decide::{Step, Wait, Write, decide};
@@ -26,8 +26,8 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
     let mut plan = match decide(observed) {
         Step::Host(step) => common::plan(host, step),
         Step::Wait(wait) => {
-            let next = retry(&wait);
-            Plan { next, ..common::report(host, "Wait", status::waiting(wait)) }
+            let requeue = retry(&wait);
+            Plan { requeue, ..common::report(host, "Wait", status::waiting(wait)) }
         }
         Step::MakeData => common::make_data(host, Write::Create),
         Step::ReplaceData => common::make_data(host, Write::Replace),
@@ -54,8 +54,8 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
         plan.conditions.push(mismatch);
     }
     // While the new data of a pool waits for something, hosts join with the token in the old data.
-    if let Err(HostStep::Settled { next }) = needs_data(host) {
-        plan.next = plan.next.or_sooner(next);
+    if let Err(HostStep::Settled { requeue }) = needs_data(host) {
+        plan.requeue = plan.requeue.or_sooner(requeue);
         if plan.effects.is_empty() {
             plan.effects = copies::upkeep(observed);
         }
@@ -67,11 +67,11 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
 }
 
 /// When to look again if nothing that is watched changes.
-fn retry(wait: &Wait) -> Next {
+fn retry(wait: &Wait) -> Requeue {
     match wait {
-        Wait::ControlPlane | Wait::Hibernated | Wait::Address(_) => Next::OnChange,
-        Wait::Ca(_) => Next::In(CONTENT_RETRY),
-        Wait::WorkerConfiguration => Next::In(CONFIGURATION_RETRY),
-        Wait::NotServed { .. } => Next::In(NOT_SERVED_RETRY),
+        Wait::ControlPlane | Wait::Hibernated | Wait::Address(_) => Requeue::OnChange,
+        Wait::Ca(_) => Requeue::In(CONTENT_RETRY),
+        Wait::WorkerConfiguration => Requeue::In(CONFIGURATION_RETRY),
+        Wait::NotServed { .. } => Requeue::In(NOT_SERVED_RETRY),
     }
 }

@@ -17,7 +17,7 @@ use api::K0sWorkerConfigSpec;
 use bootstrap_data::{cloud_config, from_json, shell, to_json};
 use cluster_api::Validate as _;
 use pki::SecretBytes;
-use reconcile::{ConditionStatus, Effect, Next};
+use reconcile::{ConditionStatus, Effect, Requeue};
 use serde_json::{Value, json};
 
 use super::decide::{Step, Wait, Write, decide};
@@ -83,7 +83,7 @@ fn rule_3_the_data_does_not_change_with_the_spec() {
     let mut changes = data(Value::Null);
     merge(&mut changes, json!({"config": {"spec": {"version": "nonsense", "args": ["--debug"]}}}));
     let observed = with(changes);
-    assert_eq!(decide(&observed), Step::Host(HostStep::Settled { next: Next::OnChange }));
+    assert_eq!(decide(&observed), Step::Host(HostStep::Settled { requeue: Requeue::OnChange }));
     let status = plan(&observed).status.unwrap();
     assert_eq!(status.data_secret_name.as_deref(), Some("w1"));
     assert_eq!(status.initialization.unwrap().data_secret_created, Some(true));
@@ -93,7 +93,7 @@ fn rule_3_the_data_does_not_change_with_the_spec() {
 #[test]
 fn rule_3_a_token_is_extended_after_half_an_hour_while_the_machine_has_no_node() {
     let at = |expires: &str| decide(&with(data(json!({"id": "abcdef", "expires": expires}))));
-    let settled = Step::Host(HostStep::Settled { next: Next::In(Duration::from_mins(30)) });
+    let settled = Step::Host(HostStep::Settled { requeue: Requeue::In(Duration::from_mins(30)) });
     assert_eq!(at("2026-01-01T01:00:00Z"), settled);
     assert_eq!(at("2026-01-01T00:30:00Z"), Step::Host(HostStep::ExtendToken));
     assert_eq!(at("2025-12-31T00:00:00Z"), Step::Host(HostStep::ExtendToken), "also after it has expired");
@@ -112,7 +112,7 @@ fn rule_3_a_token_stays_while_the_machine_has_the_node_of_a_former_machine_on_it
     };
     assert_eq!(
         step("m0", false),
-        Step::Host(HostStep::Settled { next: Next::In(std::time::Duration::from_mins(50)) })
+        Step::Host(HostStep::Settled { requeue: Requeue::In(std::time::Duration::from_mins(50)) })
     );
     assert_eq!(step("m1", false), Step::Host(HostStep::RemoveToken));
     assert_eq!(step("host", true), Step::Host(HostStep::RemoveToken));
@@ -130,11 +130,11 @@ fn rule_3_a_token_is_removed_when_the_machine_has_a_node_and_never_in_a_pool() {
     assert_eq!(joined(false, token.clone()), Step::Host(HostStep::RemoveToken));
     assert_eq!(
         joined(true, token),
-        Step::Host(HostStep::Settled { next: Next::In(Duration::from_mins(20)) })
+        Step::Host(HostStep::Settled { requeue: Requeue::In(Duration::from_mins(20)) })
     );
     assert_eq!(
         joined(false, json!({"id": "abcdef"})),
-        Step::Host(HostStep::Settled { next: Next::OnChange }),
+        Step::Host(HostStep::Settled { requeue: Requeue::OnChange }),
         "it was removed before"
     );
 }

@@ -173,12 +173,12 @@ pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action
         .then(|| patch::annotate(&machine.object, &json!({ ENCRYPTION_KEYS: fingerprint })))
 }
 
-pub fn look_again(observed: &Observed, next: &Next) -> reconcile::Next {
-    reconcile::Next::In(match next {
+pub fn requeue(observed: &Observed, next: &Next) -> reconcile::Requeue {
+    reconcile::Requeue::In(match next {
         Next::Rewrite(..) => Duration::ZERO,
         Next::Wait(.., Some(until)) => until.duration_since(observed.now).unsigned_abs(),
         Next::Unusable(_) => LOOK_FOR_KEYS,
-        _ => return reconcile::Next::OnChange,
+        _ => return reconcile::Requeue::OnChange,
     })
 }
 

@@ -69,7 +69,10 @@ fn i30_warning_and_restart_begin_when_a_sixth_of_the_lifetime_is_left() {
 
     observed.now = "2026-11-01T03:53:00Z".parse().unwrap();
     let plan = plan(&observed);
-    assert_eq!((plan.step, plan.next), ("Settled", reconcile::Next::In(std::time::Duration::from_mins(1))));
+    assert_eq!(
+        (plan.step, plan.requeue),
+        ("Settled", reconcile::Requeue::In(std::time::Duration::from_mins(1)))
+    );
     assert!(warning(&observed).is_none() && recorded(&plan.independent).is_empty());
 }
 
@@ -262,7 +265,7 @@ fn c96_a_single_host_with_a_pre_installed_k0s_needs_a_login_or_a_person() {
 fn c96_only_a_restart_helps_after_the_expiry() {
     let mut still_connected = in_november(json!({"updateStrategy": "Recreate"}));
     still_connected.now = "2026-12-31T23:53:00Z".parse().unwrap();
-    assert_eq!(plan(&still_connected).next, reconcile::Next::In(std::time::Duration::from_mins(1)));
+    assert_eq!(plan(&still_connected).requeue, reconcile::Requeue::In(std::time::Duration::from_mins(1)));
     still_connected.now = "2026-12-31T23:54:00Z".parse().unwrap();
     offered(&still_connected, "m0");
     for strategy in ["InPlace", "Recreate"] {
@@ -287,8 +290,8 @@ fn c97_the_offered_expiry_is_neither_later_than_the_real_one_nor_due_at_once() {
     assert_eq!(values.len(), 34, "the message should change once a month");
     observed.now = "2027-01-31T09:53:00Z".parse().unwrap();
     assert_eq!(
-        plan(&observed).next,
-        reconcile::Next::In(std::time::Duration::from_mins(1)),
+        plan(&observed).requeue,
+        reconcile::Requeue::In(std::time::Duration::from_mins(1)),
         "the offer gets stale"
     );
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::K0sConfigSpec;
 use kube::ResourceExt;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use serde_json::{Value, from_value, json};
 use workload::Reach;
 
@@ -81,7 +81,7 @@ fn each_cause_of_a_rollout_is_named() {
 #[test]
 fn a_rollout_in_the_future_sets_a_timer_and_one_before_the_creation_does_nothing() {
     let at = |time| plan(&after(json!({"rollout": {"after": time}})));
-    assert_eq!(at("2026-03-01T13:00:00Z").next, Next::In(Duration::from_hours(1)));
+    assert_eq!(at("2026-03-01T13:00:00Z").requeue, Requeue::In(Duration::from_hours(1)));
     assert_eq!([at("2026-03-01T13:00:00Z").step, at("2025-01-01T00:00:00Z").step], ["Settled"; 2]);
 }
 

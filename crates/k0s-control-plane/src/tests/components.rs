@@ -47,7 +47,7 @@ fn h_106_a_mistyped_scheduler_flag_is_taken_back_and_reported() {
     assert!(
         available.status == true.into() && available.message.contains("kube-scheduler does not start on m0")
     );
-    assert_eq!(plan(&observed).next, reconcile::Next::In(std::time::Duration::from_secs(1)));
+    assert_eq!(plan(&observed).requeue, reconcile::Requeue::In(std::time::Duration::from_secs(1)));
 
     assert!(write_status(&mut observed).independent.contains(&Effect::Act(Action::PushConfig)));
     assert_eq!(components::in_force(&observed), good);

@@ -229,7 +229,8 @@ fn i41_a_failure_is_not_trusted_if_its_provider_ignores_the_deletion() {
         cloud.report(body.clone()).wait(2);
         body["metadata"] = json!({"generation": 2, "deletionTimestamp": cloud.0.now});
         assert!(!cloud.report_at(2, body).suspects_a_member());
-        let looks_again = matches!(plan(&cloud.0).next, reconcile::Next::In(wait) if wait.as_secs() <= 60);
+        let looks_again =
+            matches!(plan(&cloud.0).requeue, reconcile::Requeue::In(wait) if wait.as_secs() <= 60);
         assert!(looks_again || !is_down);
         assert_eq!(cloud.wait(1).suspects_a_member(), is_down);
         assert_eq!(cloud.join().suspects_a_member(), is_down, "etcd takes a member beside a dead voter");
@@ -253,7 +254,7 @@ fn i41_a_corrected_template_takes_effect_at_once_and_in_the_same_domain() {
 fn i42_a_missing_member_is_restored_in_another_domain() {
     let mut cloud = Cloud::repairing(3, "bc");
     assert_eq!(cloud.report(refusal()).wait(1).domains(), "bca");
-    assert_eq!(plan(&cloud.0).next, reconcile::Next::In(std::time::Duration::from_mins(1)));
+    assert_eq!(plan(&cloud.0).requeue, reconcile::Requeue::In(std::time::Duration::from_mins(1)));
     assert_eq!(cloud.wait(1).join().domains(), "bcAb");
     assert!(cloud.0.object.annotations().is_empty(), "{:?}", cloud.0.object.annotations());
 

@@ -310,8 +310,8 @@ fn a_slow_host_gets_the_time_that_the_spec_allows() {
     assert_eq!(remediating.message, after(20, None).message);
     let waiting = after(59, Some(3600));
     assert_eq!(
-        (waiting.step, waiting.next),
-        ("WaitingForJoin", reconcile::Next::In(std::time::Duration::from_secs(15)))
+        (waiting.step, waiting.requeue),
+        ("WaitingForJoin", reconcile::Requeue::In(std::time::Duration::from_secs(15)))
     );
     assert!(after(60, Some(3600)).message.ends_with("within 60 minutes"));
     assert!(after(2, Some(90)).message.ends_with("within 90 seconds"));

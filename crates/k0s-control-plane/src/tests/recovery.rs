@@ -109,7 +109,10 @@ fn i31_backup_and_an_unconfirmed_restore_change_nothing() {
     );
     annotate(&mut observed, REINITIALIZE, "true");
     assert_eq!(advance(&mut observed), []);
-    assert_eq!((plan(&observed).step, plan(&observed).next), ("Settled", plan(&with_controllers(3)).next));
+    assert_eq!(
+        (plan(&observed).step, plan(&observed).requeue),
+        ("Settled", plan(&with_controllers(3)).requeue)
+    );
     assert_eq!(restoring(&observed).0, "ConfirmationNeeded");
 }
 

@@ -154,7 +154,7 @@ fn other_keys_replace_machines_with_each_strategy() {
             let spec = json!({"replicas": replicas, "updateStrategy": strategy, "rollout": {"includeNodeLocalConfig": true}});
             let mut observed = encrypted(replicas, "old", spec);
             assert_eq!((plan(&observed).step, &*reason(&observed).unwrap()), ("Settled", "Encrypted"));
-            assert_eq!(plan(&observed).next, plan(&with_controllers(3)).next);
+            assert_eq!(plan(&observed).requeue, plan(&with_controllers(3)).requeue);
             set_ring(&mut observed, "old,new");
             if observed.facts().deletes_first() {
                 assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
@@ -209,7 +209,7 @@ fn a_rotation_ends_with_a_rewrite() {
         Effect::Act(Action::RewriteSecrets(pass)) => Some(pass),
         _ => None,
     });
-    assert_eq!((plan.next, written(&observed)), (reconcile::Next::In(std::time::Duration::ZERO), None));
+    assert_eq!((plan.requeue, written(&observed)), (reconcile::Requeue::In(std::time::Duration::ZERO), None));
     observed.keyring.progress = Progress::complete(pass.unwrap());
     assert_eq!(written(&observed), Some(Change::Finish));
 }

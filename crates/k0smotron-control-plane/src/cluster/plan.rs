@@ -24,7 +24,7 @@ use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
-use reconcile::{Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
+use reconcile::{Effect, Event, Guard, ObjectId, Plan, PublishWhen, Requeue};
 use serde_json::{Value, json};
 
 use super::decide::{self, Deletion, Step};
@@ -52,7 +52,7 @@ use objects::{declare, open};
 pub type ClusterPlan = Plan<HostedClusterStatus, Action>;
 
 /// What happens in etcd cannot be watched, so it is looked at again after about the time that it takes.
-const SOON: Next = Next::In(Duration::from_secs(1));
+const SOON: Requeue = Requeue::In(Duration::from_secs(1));
 
 /// The plan for an observation.
 pub fn plan(observed: &Observed) -> ClusterPlan {
@@ -78,19 +78,21 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     (plan.status, plan.conditions) = status::of(situation, &step);
     plan.events = events::of_conditions(&plan.conditions);
     plan.events.extend(events::of_changes(situation, &plan.conditions));
-    plan.next = next_timer(situation);
+    plan.requeue = next_timer(situation);
     // Settings are taken back once the status records that, and a change of the status alone triggers no reconcile.
     let rolled_back = |status: &HostedClusterStatus| status.health.clone().and_then(|it| it.rolled_back);
     if plan.status.as_ref().and_then(rolled_back) != rolled_back(&observed.status) {
-        plan.next = plan.next.or_sooner(SOON);
+        plan.requeue = plan.requeue.or_sooner(SOON);
     }
     if let Some(end) = status::grace_period::timer(observed, &plan.conditions) {
-        plan.next = plan.next.or_sooner(until(observed, end));
+        plan.requeue = plan.requeue.or_sooner(until(observed, end));
     }
     let permit = step.disruption(situation).and_then(|it| situation.permit(it).ok());
     match &step {
         // An object of somebody else may have none of the labels by which objects are watched.
-        Step::Refuse(..) => plan.next = plan.next.or_sooner(Next::In(std::time::Duration::from_mins(1))),
+        Step::Refuse(..) => {
+            plan.requeue = plan.requeue.or_sooner(Requeue::In(std::time::Duration::from_mins(1)));
+        }
         Step::Recover(step) => recovery::step(&mut plan, situation, step, permit),
         Step::StayDown if let Some(permit) = permit => data::stay_down(&mut plan, situation, permit),
         Step::StartEmpty if let Some(permit) = permit => data::start_empty(&mut plan, situation, permit),
@@ -112,7 +114,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::Membership(step) => change_members(&mut plan, situation, step, permit),
         Step::MoveLeader(pod) => {
             plan.effects = vec![Effect::Act(Action::MoveLeader(pod.clone()))];
-            plan.next = plan.next.or_sooner(SOON);
+            plan.requeue = plan.requeue.or_sooner(SOON);
         }
         Step::PushConfig(config) => {
             declare(&mut plan, situation, &step);
@@ -127,7 +129,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::Wait(_, _, at) => {
             declare(&mut plan, situation, &step);
             if let Some(at) = at {
-                plan.next = plan.next.or_sooner(until(observed, *at));
+                plan.requeue = plan.requeue.or_sooner(until(observed, *at));
             }
         }
         Step::Settled => declare(&mut plan, situation, &step),
@@ -178,7 +180,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
 }
 
 /// When to look again although nothing that is watched has changed.
-fn next_timer(situation: &Situation<'_>) -> Next {
+fn next_timer(situation: &Situation<'_>) -> Requeue {
     let observed = situation.observed;
     let (pods, etcd_pods): (Vec<_>, Vec<_>) =
         (observed.pods.iter().collect(), observed.etcd_pods.iter().collect());
@@ -198,18 +200,18 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .chain(
             observed.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > observed.now),
         );
-    let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(observed, at)));
+    let mut next = timers.fold(Requeue::OnChange, |next, at| next.or_sooner(until(observed, at)));
     if situation.blocked.is_some() && needs_kubelets(observed, &situation.desired) {
         // Updates of the nodes of the workload cluster are not watched.
-        next = next.or_sooner(Next::In(Duration::from_mins(1)));
+        next = next.or_sooner(Requeue::In(Duration::from_mins(1)));
     }
     if observed.databases.is_some() {
         // A defragmentation is due, and may wait for a member that does not answer.
-        next = next.or_sooner(Next::In(Duration::from_secs(30)));
+        next = next.or_sooner(Requeue::In(Duration::from_secs(30)));
     }
     if !observed.refused_expansions.is_empty() {
         // Nor are storage classes and quotas.
-        next = next.or_sooner(Next::In(Duration::from_mins(1)));
+        next = next.or_sooner(Requeue::In(Duration::from_mins(1)));
     }
     if observed.workload.as_ref().is_some_and(|workload| workload.yes().is_none()) {
         next = next.or_sooner(workload_retry(observed));
@@ -219,19 +221,19 @@ fn next_timer(situation: &Situation<'_>) -> Next {
 
 /// A workload cluster that did not answer is asked again after two seconds, because its Service may not know the pod
 /// yet that has just become Ready. Then the delay doubles each time, since nothing depends on the answer.
-fn workload_retry(observed: &Observed) -> Next {
+fn workload_retry(observed: &Observed) -> Requeue {
     const MAX: u64 = 60;
     let seconds = 1_u64.checked_shl(observed.workload_tries).unwrap_or(MAX).clamp(2, MAX);
-    Next::In(Duration::from_secs(seconds))
+    Requeue::In(Duration::from_secs(seconds))
 }
 
 fn retry(observed: &Observed) -> Option<Timestamp> {
     if let FollowedSpec::LastValid { retry, .. } = observed.followed { retry } else { observed.retry }
 }
 
-fn until(observed: &Observed, at: Timestamp) -> Next {
+fn until(observed: &Observed, at: Timestamp) -> Requeue {
     let left = Duration::try_from(at.duration_since(observed.now)).unwrap_or_default();
-    Next::In(left.max(Duration::from_millis(100)))
+    Requeue::In(left.max(Duration::from_millis(100)))
 }
 
 /// Everything else is still declared, because a policy may refuse these steps for a long time.
@@ -243,9 +245,9 @@ fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: 
     plan.effects.extend(replacement::effects(observed, &situation.desired, set, step));
     plan.disruptive = *step == Replace::Delete;
     match step {
-        Replace::Keep(Keep::Wait(at)) => plan.next = plan.next.or_sooner(until(observed, *at)),
+        Replace::Keep(Keep::Wait(at)) => plan.requeue = plan.requeue.or_sooner(until(observed, *at)),
         // A change of the status alone triggers no reconcile.
-        Replace::Confirm => plan.next = plan.next.or_sooner(SOON),
+        Replace::Confirm => plan.requeue = plan.requeue.or_sooner(SOON),
         _ => {}
     }
 }
@@ -266,7 +268,7 @@ fn defragment(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Defragme
         }
         Defragment::Compact(pod) => {
             plan.effects.push(Effect::Act(Action::Compact(pod.clone())));
-            plan.next = plan.next.or_sooner(SOON);
+            plan.requeue = plan.requeue.or_sooner(SOON);
         }
         Defragment::Disarm(pod) => {
             plan.effects.push(Effect::Act(Action::Disarm(pod.clone())));
@@ -274,11 +276,11 @@ fn defragment(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Defragme
                 event::ALARM_DISARMED,
                 "etcd is below its quota, and accepts writes again",
             ));
-            plan.next = plan.next.or_sooner(SOON);
+            plan.requeue = plan.requeue.or_sooner(SOON);
         }
         Defragment::Done(skipped) => {
             // The next time follows from the status.
-            plan.next = plan.next.or_sooner(SOON);
+            plan.requeue = plan.requeue.or_sooner(SOON);
             if !skipped.is_empty() {
                 let message = format!(
                     "the volumes of {} have no room for a copy of the database; increase spec.storage.etcd.persistence.size",
@@ -300,7 +302,7 @@ fn change_members(
     permit: Option<Permit>,
 ) {
     let observed = situation.observed;
-    plan.next = plan.next.or_sooner(SOON);
+    plan.requeue = plan.requeue.or_sooner(SOON);
     match step {
         MemberStep::Record(_) | MemberStep::Resize(_) => {
             declare(plan, situation, &Step::Membership(step.clone()));
@@ -356,7 +358,8 @@ fn reject(observed: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     (plan.status, plan.conditions) = status::of_rejected(observed, errors);
     plan.events = events::of_conditions(&plan.conditions);
     plan.effects = prune_routes::give_way(observed);
-    plan.next = observed.routes.retry.or(retry(observed)).map_or(Next::OnChange, |at| until(observed, at));
+    plan.requeue =
+        observed.routes.retry.or(retry(observed)).map_or(Requeue::OnChange, |at| until(observed, at));
     plan
 }
 
@@ -423,7 +426,7 @@ fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     plan.effects = requests.iter().map(remove_request).chain(cas).chain(last).collect();
     (plan.status, plan.conditions) = status::of_deleted(observed, &message);
     if let Deletion::Keep(Keep::Wait(at)) | Deletion::AwaitPods(at) = deletion {
-        plan.next = until(observed, *at);
+        plan.requeue = until(observed, *at);
     }
     if *deletion == Deletion::RemoveFinalizer {
         plan.events.extend(keyring::kept(observed).into_iter().chain(keyring::cas_kept(observed)));

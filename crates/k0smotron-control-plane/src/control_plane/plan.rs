@@ -6,7 +6,7 @@ use api::hosted::{HostedCluster, K0smotronControlPlaneStatus};
 use api::reasons::control_plane::{available, events, reconciled};
 use cluster_api::{ApiEndpoint, contract};
 use kube::api::DynamicObject;
-use reconcile::{ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan};
+use reconcile::{ConditionStatus, Effect, Event, Guard, ObjectId, Plan, Requeue};
 use serde_json::json;
 
 use super::decide::{Step, decide};
@@ -74,7 +74,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         independent,
         status: has_status.then(|| status::status(observed, &step)),
         conditions,
-        next: awaits_api(observed).map_or(Next::OnChange, Next::In),
+        requeue: awaits_api(observed).map_or(Requeue::OnChange, Requeue::In),
         step: step_name(&step, observed),
         message: step.message(observed),
         events,

@@ -256,7 +256,7 @@ fn k39_managed_infrastructure_is_marked_when_the_api_has_answered() {
     observed.hosted.as_mut().unwrap().status.dynamic_config = None;
     assert!(!marks(&observed));
     let waiting = plan(&observed);
-    assert_eq!(waiting.next, reconcile::Next::In(left));
+    assert_eq!(waiting.requeue, reconcile::Requeue::In(left));
     assert!(waiting.conditions[0].message.contains("first answer"), "{:?}", waiting.conditions[0]);
 
     let answered = api::hosted::DynamicConfigStatus {

@@ -3,7 +3,7 @@
 use api::reasons::join_token_request::join_token_secret_created as reasons;
 use cluster_api::{ValidationError, conditions};
 use jiff::{SignedDuration, Timestamp};
-use reconcile::Next;
+use reconcile::Requeue;
 use workload::Reach;
 
 use super::facts::{ClusterToken, TokenSecretFacts};
@@ -31,7 +31,7 @@ pub enum Step {
         /// Why a new one would be refused.
         why: Refusal,
         /// When the token expires.
-        next: Next,
+        requeue: Requeue,
     },
     /// Something does not exist yet.
     Wait(Wait),
@@ -51,7 +51,7 @@ pub enum Step {
     /// Everything is as wanted.
     Settled {
         /// When the token expires.
-        next: Next,
+        requeue: Requeue,
     },
 }
 
@@ -166,7 +166,11 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     }
     if let Some(why) = refusal {
         let issued = observed.holds_token();
-        return Some(if issued { Step::Keep { why, next: observed.until_end() } } else { Step::Refuse(why) });
+        return Some(if issued {
+            Step::Keep { why, requeue: observed.until_end() }
+        } else {
+            Step::Refuse(why)
+        });
     }
     if !recorded {
         return observed.claimed().is_none().then(|| record_fresh(observed));
@@ -174,7 +178,7 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     match secret {
         Some(secret) if !secret.ours => return Some(Step::Wait(Wait::Occupied)),
         Some(secret) if observed.holds_token() && is_current(observed, secret) => {
-            return Some(Step::Settled { next: observed.until_end() });
+            return Some(Step::Settled { requeue: observed.until_end() });
         }
         _ => {}
     }

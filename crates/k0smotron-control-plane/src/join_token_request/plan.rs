@@ -7,7 +7,7 @@ use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::reason::APPLY_FAILED;
 use cluster_api::tracking::removal;
 use k8s_openapi::api::core::v1::Secret;
-use reconcile::{Condition, Effect, Event, Guard, Next, ObjectId, Plan, part_of};
+use reconcile::{Condition, Effect, Event, Guard, ObjectId, Plan, Requeue, part_of};
 use serde_json::json;
 
 use super::act::Action;
@@ -46,7 +46,7 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         Step::RevokeLater => {
             let message = format!("token {id} is revoked when Cluster {} wakes up", observed.cluster_key());
             let plan = report(observed, "Wait", created(true, reasons::HIBERNATED, message));
-            Plan { next: observed.until_end(), ..plan }
+            Plan { requeue: observed.until_end(), ..plan }
         }
         Step::Abandon => {
             let message = format!(
@@ -63,14 +63,14 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         },
         Step::Refuse(why) => {
             let plan = warn(observed, "Refuse", status::refused(observed, why));
-            Plan { next: observed.until_end(), ..plan }
+            Plan { requeue: observed.until_end(), ..plan }
         }
-        Step::Keep { why, next } => {
+        Step::Keep { why, requeue } => {
             let plan = warn(observed, "Keep", status::kept(observed, why));
-            Plan { effects: owners(observed), next, ..plan }
+            Plan { effects: owners(observed), requeue, ..plan }
         }
         Step::Wait(wait) => {
-            let next = retry(&wait);
+            let requeue = retry(&wait);
             let event: fn(&Condition) -> Event = match wait {
                 Wait::Occupied | Wait::Address(_) => |it| Event::of(it, true),
                 Wait::ClusterDeleting | Wait::ClusterPaused | Wait::Hibernated => |it| Event::of(it, false),
@@ -78,7 +78,7 @@ pub fn plan(observed: &Observed) -> TokenPlan {
                 Wait::Cluster | Wait::Endpoint | Wait::Ca | Wait::WorkloadCluster(_) => Event::if_lasting,
             };
             let waiting = status::waiting(observed, wait);
-            Plan { next, events: vec![event(&waiting)], ..report(observed, "Wait", waiting) }
+            Plan { requeue, events: vec![event(&waiting)], ..report(observed, "Wait", waiting) }
         }
         Step::Expire => Plan {
             effects: [Effect::Act(Action::Revoke)].into_iter().chain(delete_secret(observed)).collect(),
@@ -107,9 +107,9 @@ pub fn plan(observed: &Observed) -> TokenPlan {
                 ..report(observed, "Issue", created(false, reasons::ISSUING, "the token is being issued"))
             }
         }
-        Step::Settled { next } => {
+        Step::Settled { requeue } => {
             let plan = report(observed, "Settled", created(true, reasons::CREATED, ""));
-            Plan { effects: owners(observed), next, ..plan }
+            Plan { effects: owners(observed), requeue, ..plan }
         }
     }
 }
@@ -130,16 +130,16 @@ fn closed_port(observed: &Observed) -> Option<Event> {
 }
 
 /// When to look again if nothing that is watched changes.
-fn retry(wait: &Wait) -> Next {
+fn retry(wait: &Wait) -> Requeue {
     match wait {
-        Wait::Occupied | Wait::Ca => Next::In(SECRET_RETRY),
-        Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
+        Wait::Occupied | Wait::Ca => Requeue::In(SECRET_RETRY),
+        Wait::WorkloadCluster(_) => Requeue::In(WORKLOAD_CLUSTER_RETRY),
         Wait::Cluster
         | Wait::ClusterDeleting
         | Wait::ClusterPaused
         | Wait::Hibernated
         | Wait::Address(_)
-        | Wait::Endpoint => Next::OnChange,
+        | Wait::Endpoint => Requeue::OnChange,
     }
 }
 

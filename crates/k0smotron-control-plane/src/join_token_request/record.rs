@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use reconcile::{Key, Next};
+use reconcile::{Key, Requeue};
 use sha2::{Digest, Sha256};
 
 use super::facts::issued_for;
@@ -57,9 +57,9 @@ impl Observed {
     }
 
     /// The next look at a valid token is when it expires.
-    pub(crate) fn until_end(&self) -> Next {
+    pub(crate) fn until_end(&self) -> Requeue {
         let left = self.expires().and_then(|end| Duration::try_from(end.duration_since(self.now)).ok());
-        left.map_or(Next::OnChange, Next::In)
+        left.map_or(Requeue::OnChange, Requeue::In)
     }
 
     /// The URL of the API through which hosts join.

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use cluster_api::Validate as _;
-use reconcile::{ConditionStatus, Effect, Next};
+use reconcile::{ConditionStatus, Effect, Requeue};
 use serde_json::{Value, json};
 use workload::Reach;
 
@@ -164,13 +164,13 @@ fn h46_an_expiry_of_zero_means_never() {
     let status = plan(&observed).status.unwrap();
     assert_eq!(status.expires_at.as_deref(), Some("never"));
     let issued = issued(json!({"status": {"expiresAt": "never"}}));
-    assert_eq!(decide(&issued), Step::Settled { next: Next::OnChange });
+    assert_eq!(decide(&issued), Step::Settled { requeue: Requeue::OnChange });
 }
 
 #[test]
 fn h46_an_issued_token_is_settled_until_it_expires() {
     let observed = issued(json!({"workload": null}));
-    assert_eq!(decide(&observed), Step::Settled { next: Next::In(Duration::from_hours(1)) });
+    assert_eq!(decide(&observed), Step::Settled { requeue: Requeue::In(Duration::from_hours(1)) });
     assert_eq!(reason(&observed), (ConditionStatus::True, "Created".to_owned()));
 }
 
@@ -288,7 +288,7 @@ fn h47_a_request_that_is_pointed_at_another_cluster_keeps_the_token_of_the_first
     let observed = issued(json!({"request": {"clusterNamespace": "theirs"}}));
     assert_eq!(decide(&observed), Step::Refuse(Refusal::ClusterChanged));
     let plan = plan(&observed);
-    assert_eq!((plan.effects, plan.next), (vec![], Next::In(Duration::from_hours(1))));
+    assert_eq!((plan.effects, plan.requeue), (vec![], Requeue::In(Duration::from_hours(1))));
     let mut ended = observed.clone();
     ended.now = "2026-01-01T01:00:00Z".parse().unwrap();
     assert_eq!(decide(&ended), Step::Expire);
@@ -357,7 +357,7 @@ fn every_wait_has_its_own_reason() {
         assert!(!plan(&observed).events.iter().any(warns_at_once), "{expected}");
     }
     // A Secret that the user restores may lack the label by which Secrets are watched.
-    assert!(matches!(plan(&with(json!({"ca": null}))).next, Next::In(_)));
+    assert!(matches!(plan(&with(json!({"ca": null}))).requeue, Requeue::In(_)));
     let mut unreachable = with(json!({}));
     unreachable.workload = Some(Reach::No("no answer".to_owned()));
     assert_eq!(reason(&unreachable).1, "WorkloadClusterUnreachable");

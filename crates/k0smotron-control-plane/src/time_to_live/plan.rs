@@ -6,7 +6,7 @@ use api::reasons::cluster::events::TIME_IS_OVER;
 use api::time_to_live::{DELETE_AFTER, TimeToLive};
 use jiff::Timestamp;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Next, ObjectId, Plan, PublishWhen};
+use reconcile::{Effect, Event, ObjectId, Plan, PublishWhen, Requeue};
 
 use super::Expires;
 
@@ -26,12 +26,12 @@ pub fn plan<K: Expires>(cluster: &K, now: Timestamp, is_kept: bool) -> Plan<()> 
         TimeToLive::Unlimited => settled,
         TimeToLive::Refused(reason, message) => Plan {
             events: vec![Event { publish: PublishWhen::New, ..Event::warning(*reason, message) }],
-            next: if is_kept { Next::In(LONGEST_TIMER) } else { Next::OnChange },
+            requeue: if is_kept { Requeue::In(LONGEST_TIMER) } else { Requeue::OnChange },
             ..Plan::nothing(reason.name, message)
         },
         TimeToLive::Until(end) if *end > now => {
             let left = end.duration_since(now).unsigned_abs();
-            Plan { next: Next::In(left.min(LONGEST_TIMER)), ..settled }
+            Plan { requeue: Requeue::In(left.min(LONGEST_TIMER)), ..settled }
         }
         TimeToLive::Until(end) => {
             let message = format!(

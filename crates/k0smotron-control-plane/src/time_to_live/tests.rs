@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use serde_json::{Value, from_value, json};
 
 use super::*;
@@ -27,7 +27,7 @@ fn assert_refused(plan: &Plan<()>, text: &str) {
 #[test]
 fn h_67_a_cluster_is_deleted_when_its_time_is_over_and_only_as_it_was_read() {
     let early = plan_of::<HostedCluster>("1h1s", json!({}));
-    assert_eq!((early.effects, early.next), (Vec::new(), Next::In(Duration::from_secs(1))));
+    assert_eq!((early.effects, early.requeue), (Vec::new(), Requeue::In(Duration::from_secs(1))));
     let due = plan_of::<HostedCluster>("1h", json!({}));
     assert!(matches!(&due.effects[..], [Effect::DeleteUnchanged { version, .. }] if version == "7"));
 }

@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use crate::controller::Controller;
 use crate::driver::{Driver, Failure};
-use crate::effect::{Condition, Event, Guard, Next, ObjectId};
+use crate::effect::{Condition, Event, Guard, ObjectId, Requeue};
 use crate::entry::{Entry, Key};
 use crate::errors::for_users;
 use crate::events::reference;
@@ -121,7 +121,7 @@ impl<C: Controller> Driver<C> {
         live: &Value,
         hold: &Condition,
         writer: &Writer,
-    ) -> Result<Next, Failure> {
+    ) -> Result<Requeue, Failure> {
         if C::REPORTS_PAUSE {
             self.record_wait(&entry.key(), Some("HeldByFeature"));
             if entry.annotation(records::RECORD).is_some() && status::message_changed(hold, live) {
@@ -129,7 +129,7 @@ impl<C: Controller> Driver<C> {
             }
             self.write_condition(&entry.key(), live, entry.generation(), hold, writer).await?;
         }
-        Ok(Next::In(WHILE_HELD))
+        Ok(Requeue::In(WHILE_HELD))
     }
 
     /// Corrects one record, and returns when to go on if it had to. What is no longer used stays until the object
@@ -140,7 +140,7 @@ impl<C: Controller> Driver<C> {
         Features { records, used, .. }: &Features,
         has_settled: bool,
         writer: &Writer,
-    ) -> Result<Option<Next>, Failure> {
+    ) -> Result<Option<Requeue>, Failure> {
         let desired = if has_settled { used.clone() } else { used | &records.own() };
         let Some(patch) = records.own_patch(&desired) else {
             let has_owner = cluster_api::cluster_owner(kube::Resource::meta(&entry.fact)).is_some();
@@ -151,19 +151,25 @@ impl<C: Controller> Driver<C> {
             return Ok(self.write_copy(entry.key(), cluster, &patch, writer).await);
         };
         match writer.patch(&records.own.id, None, &Guard::Version(entry.version().to_owned()), &patch).await {
-            Ok(true) => Ok(Some(Next::In(Duration::ZERO))),
+            Ok(true) => Ok(Some(Requeue::In(Duration::ZERO))),
             Err(error) if !error.is::<Outdated>() => {
                 let error = error.context("cannot record the features in use");
                 self.report_alone(entry, for_users(&error), writer).await;
                 Err(error.into())
             }
-            _ => Ok(Some(self.look_again(&entry.key()))),
+            _ => Ok(Some(self.requeue(&entry.key()))),
         }
     }
 
     /// A failure holds up no work, because the outage that a control plane recovers from may also have hit the webhooks
     /// of Cluster API.
-    async fn write_copy(&self, key: Key, cluster: &ObjectId, patch: &Value, writer: &Writer) -> Option<Next> {
+    async fn write_copy(
+        &self,
+        key: Key,
+        cluster: &ObjectId,
+        patch: &Value,
+        writer: &Writer,
+    ) -> Option<Requeue> {
         if self
             .remember(&key, |memory| memory.copy_failed)
             .is_none_or(|at| clock::instant() >= at + RETRY_COPY)
@@ -172,7 +178,7 @@ impl<C: Controller> Driver<C> {
             let uid =
                 caches.iter().find_map(|cache| cache.uid(&Key::new(&*key.namespace, &*cluster.name)))?;
             match writer.patch(cluster, None, &Guard::Uid(uid), patch).await {
-                Ok(written) => return written.then_some(Next::In(Duration::ZERO)),
+                Ok(written) => return written.then_some(Requeue::In(Duration::ZERO)),
                 Err(error) => {
                     tracing::warn!(error = for_users(&error), "cannot copy the record of features yet");
                 }

@@ -2,7 +2,7 @@
 
 use api::reasons::remote_cluster::events::ADDRESS_IN_RANGE;
 use api::remote_cluster::RemoteClusterStatus;
-use reconcile::{Event, Next, Plan, PublishWhen};
+use reconcile::{Event, Plan, PublishWhen, Requeue};
 
 use super::decide::{Step, decide};
 use super::observe::Observed;
@@ -16,7 +16,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteClusterStatus> {
         Step::WaitForApi(left) => Plan {
             status: Some(RemoteClusterStatus { initialization: None, ..status::status(observed) }),
             conditions: vec![status::waiting_for_api()],
-            next: Next::In(left),
+            requeue: Requeue::In(left),
             ..Plan::nothing("WaitingForAPI", "the hosted control plane has not answered yet")
         },
         Step::Report { endpoint } => {

@@ -33,7 +33,10 @@ fn k39_it_waits_for_a_new_hosted_control_plane_but_never_stops_being_provisioned
     let mut new = observed(&serde_json::json!({}), owner("K0smotronControlPlane", true));
     new.awaits_api = Some(left);
     let waiting = plan(&new);
-    assert_eq!((waiting.status.unwrap().initialization, waiting.next), (None, reconcile::Next::In(left)));
+    assert_eq!(
+        (waiting.status.unwrap().initialization, waiting.requeue),
+        (None, reconcile::Requeue::In(left))
+    );
     assert_eq!(waiting.conditions[0].reason, "WaitingForAPI");
 
     new.remote.status = plan(&Observed { awaits_api: None, ..new.clone() }).status;

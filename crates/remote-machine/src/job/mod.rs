@@ -31,7 +31,7 @@ use crate::names::HOST_OWNER;
 use crate::owner::Owner;
 
 /// Events are not watched. They are read this often while no pod runs, which also lets passing troubles pass.
-const LOOK_AGAIN: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_secs(15);
 /// By then the Job controller has tried to create a pod.
 const FIRST_ATTEMPT: Duration = Duration::from_secs(2);
 
@@ -137,7 +137,7 @@ impl Jobs {
         let mut changes =
             stream::select(self.changes(desired), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
         let mut idle_since = reconcile::clock::now();
-        let timeout = if is_refused { FIRST_ATTEMPT } else { LOOK_AGAIN };
+        let timeout = if is_refused { FIRST_ATTEMPT } else { POLL_INTERVAL };
         let result = loop {
             // Either a change or the time is a reason to look.
             let _ = tokio::time::timeout(timeout, changes.next()).await;
@@ -163,7 +163,7 @@ impl Jobs {
                 idle_since = now;
             }
             let idle = now.duration_since(idle_since).unsigned_abs();
-            if idle >= if pods.is_empty() { timeout } else { LOOK_AGAIN } {
+            if idle >= if pods.is_empty() { timeout } else { POLL_INTERVAL } {
                 let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
                 let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
                 let events = self.api::<Event>().list(&about).await?.items;

@@ -84,9 +84,9 @@ fn r42_a_pod_that_cannot_start_is_reported_and_a_slow_one_gets_time() {
         outcome::blocker(&job, pods, &[event], waited).map(|it| it.message)
     };
     let no_image = pod(&json!({"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}}));
-    assert!(why(&[no_image], "BackOff", LOOK_AGAIN).unwrap().contains("no such image"));
-    assert!(why(&[], "FailedCreate", LOOK_AGAIN).unwrap().contains("FailedCreate: because"));
-    assert_eq!(why(&[Pod::default()], "FailedScheduling", LOOK_AGAIN), None);
+    assert!(why(&[no_image], "BackOff", POLL_INTERVAL).unwrap().contains("no such image"));
+    assert!(why(&[], "FailedCreate", POLL_INTERVAL).unwrap().contains("FailedCreate: because"));
+    assert_eq!(why(&[Pod::default()], "FailedScheduling", POLL_INTERVAL), None);
     assert!(why(&[Pod::default()], "FailedScheduling", outcome::START_LIMIT).unwrap().contains("because"));
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kube::api::ObjectMeta;
-use reconcile::{Effect, Guard, Next, ObjectId, Plan};
+use reconcile::{Effect, Guard, ObjectId, Plan, Requeue};
 use serde_json::json;
 
 use super::HeldSecret;
@@ -59,7 +59,7 @@ pub fn plan(observed: &Observed) -> Plan<()> {
         return release(secret, "the Secret was deleted without its RemoteMachines");
     }
     Plan {
-        next: Next::In(left),
+        requeue: Requeue::In(left),
         ..Plan::nothing("WaitingForDeletion", "its RemoteMachines may be deleted next")
     }
 }

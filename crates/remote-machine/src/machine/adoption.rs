@@ -11,7 +11,7 @@ use cluster_api::names::{
     LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE, SECRET_KEY_CERTIFICATE, ca_secret, kubeconfig_secret,
 };
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Guard, Next};
+use reconcile::{Effect, Event, Guard, Requeue};
 use serde_json::{Value, json};
 
 use super::act::Action;
@@ -150,7 +150,7 @@ pub(super) fn is_out_of_reach(observed: &Observed) -> bool {
         && spec.provision_job.is_none()
 }
 
-pub(super) fn plan(observed: &Observed, step: &Adoption) -> (Vec<Effect<Action>>, Vec<Event>, Next) {
+pub(super) fn plan(observed: &Observed, step: &Adoption) -> (Vec<Effect<Action>>, Vec<Event>, Requeue) {
     let (remote, mut events) = (&observed.remote, Vec::new());
     let patch = |patch: Value| Effect::Patch {
         what: objects::id(remote),
@@ -158,7 +158,7 @@ pub(super) fn plan(observed: &Observed, step: &Adoption) -> (Vec<Effect<Action>>
         patch,
     };
     let effect = match step {
-        Adoption::Wait => return (Vec::new(), events, Next::In(PROBE_AGAIN)),
+        Adoption::Wait => return (Vec::new(), events, Requeue::In(PROBE_AGAIN)),
         Adoption::SetAddress(address, port) => patch(json!({"spec": {"address": address, "port": port}})),
         Adoption::Probe => Effect::Act(Action::Probe),
         Adoption::Record(found) => patch(json!({"metadata": {"annotations": {INSTALLATION: found}}})),
@@ -178,7 +178,7 @@ pub(super) fn plan(observed: &Observed, step: &Adoption) -> (Vec<Effect<Action>>
             Effect::apply(objects::own_fields(remote, &[(CLEAN_UP, &facts)], Some(&id)))
         }
     };
-    (vec![effect], events, Next::OnChange)
+    (vec![effect], events, Requeue::OnChange)
 }
 
 pub(super) fn expected(observed: &Observed) -> Expected {

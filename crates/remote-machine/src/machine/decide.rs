@@ -283,7 +283,7 @@ pub(super) fn missing_access(observed: &Observed) -> Option<Failure> {
 /// has changed the next attempt starts at once.
 pub(super) fn longest_wait(failure: &Failure) -> Duration {
     match failure.reason {
-        Reason::AuthFailed | Reason::AdoptionRefused | Reason::HostKeyMismatch => retry::LOOK_AGAIN,
+        Reason::AuthFailed | Reason::AdoptionRefused | Reason::HostKeyMismatch => retry::REQUEUE_AFTER,
         _ => Duration::MAX,
     }
 }

@@ -153,7 +153,7 @@ fn leave_k0s(observed: &Observed, why: &str, dirty: bool) -> Step {
     Step::CleanUpFailed {
         failure: Failure::new(Reason::CleanUpFailed, message),
         attempts: 0,
-        again: retry::LOOK_AGAIN,
+        again: retry::REQUEUE_AFTER,
     }
 }
 
@@ -192,7 +192,7 @@ fn clean_up(observed: &Observed) -> Step {
             None => next_clean_up(observed),
         }
     } else {
-        Step::CleanUpFailed { failure, attempts, again: retry::LOOK_AGAIN }
+        Step::CleanUpFailed { failure, attempts, again: retry::REQUEUE_AFTER }
     }
 }
 

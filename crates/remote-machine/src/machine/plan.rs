@@ -3,7 +3,7 @@
 use api::reasons::remote_machine::{bootstrap_exec_succeeded, deleting, events as event, host_reserved};
 use api::remote_machine::RemoteMachineStatus;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Next, Plan};
+use reconcile::{Effect, Event, Plan, Requeue};
 
 use super::act::Action;
 use super::decide::{Step, decide};
@@ -20,7 +20,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
     let remote = &observed.remote;
     let mut effects = Vec::new();
     let mut events = Vec::new();
-    let mut next = Next::OnChange;
+    let mut requeue = Requeue::OnChange;
     let (name, message) = match &step {
         Step::Gone => return Plan::nothing("Gone", "our finalizer is removed; finalizers of others remain"),
         Step::WaitForOwner => return Plan::nothing("WaitingForOwner", "no Machine owns it"),
@@ -73,7 +73,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         }
         Step::CleaningUp { .. } => ("CleaningUp", "the host is being cleaned".to_owned()),
         Step::CleanUpFailed { failure, again, .. } => {
-            next = Next::In(*again);
+            requeue = Requeue::In(*again);
             ("CleanUpFailed", failure.to_string())
         }
         Step::AddFinalizer => {
@@ -82,7 +82,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         }
         Step::Settled if let Some((effect, again)) = restart::next(observed) => {
             effects.extend(effect);
-            next = again;
+            requeue = again;
             ("Restart", "k0s is restarted for its control plane".to_owned())
         }
         Step::Settled => {
@@ -94,7 +94,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             effects.extend(survey::record(observed));
             match service::next_check(observed).into_iter().chain(survey::next_check(observed)).min() {
                 Some(wait) if wait.is_zero() => effects.push(Effect::Act(Action::Check)),
-                Some(wait) => next = Next::In(wait),
+                Some(wait) => requeue = Requeue::In(wait),
                 None => {}
             }
             events.extend(service::condition(observed).map(|condition| Event::of(&condition, true)));
@@ -118,7 +118,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("WaitingForInfrastructure", "the infrastructure of the Cluster is not provisioned".to_owned())
         }
         Step::Adoption(step) => {
-            (effects, events, next) = super::adoption::plan(observed, step);
+            (effects, events, requeue) = super::adoption::plan(observed, step);
             ("Adoption", "the host runs k0s already".to_owned())
         }
         Step::WaitForData => ("WaitingForData", "the Machine names no bootstrap data".to_owned()),
@@ -139,7 +139,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::PublishAddress => ("PublishAddress", "the address is written to the status".to_owned()),
         Step::Refuse(failure) => {
             // The remedy may be in a Secret, which is not watched.
-            next = Next::In(retry::LOOK_AGAIN);
+            requeue = Requeue::In(retry::REQUEUE_AFTER);
             ("Refused", failure.to_string())
         }
         Step::ForgetHostKey => {
@@ -180,7 +180,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         }
         Step::Working { .. } => ("Working", "the host is being bootstrapped".to_owned()),
         Step::Failed { failure, again } => {
-            next = Next::In(*again);
+            requeue = Requeue::In(*again);
             ("Failed", failure.to_string())
         }
     };
@@ -199,7 +199,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         match uid {
             Some(uid) => independent.push(key::hold(&remote.namespace().unwrap_or_default(), name, uid)),
             // A Secret that is created again lacks the label, so no watch shows it.
-            None => next = next.or_sooner(Next::In(retry::LOOK_AGAIN)),
+            None => requeue = requeue.or_sooner(Requeue::In(retry::REQUEUE_AFTER)),
         }
     }
     Plan {
@@ -207,7 +207,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         independent,
         status: Some(status::status(observed, &step)),
         conditions,
-        next,
+        requeue,
         step: name,
         message,
         events,

@@ -6,7 +6,7 @@ use api::records::restart::{self, ANSWER, Answer, BEGINS_WITHIN, Outcome, Reques
 use api::remote_machine::RemoteMachine;
 use cluster_api::Machine;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Guard, Next, ObjectId, Reconcile};
+use reconcile::{Effect, Guard, ObjectId, Reconcile, Requeue};
 use serde_json::json;
 
 use super::RemoteMachines;
@@ -27,7 +27,7 @@ fn pending(observed: &Observed) -> Option<Request> {
 }
 
 /// What is done for that request, and when to look again; `None` if there is none.
-pub(super) fn next(observed: &Observed) -> Option<(Option<Effect<Action>>, Next)> {
+pub(super) fn next(observed: &Observed) -> Option<(Option<Effect<Action>>, Requeue)> {
     let (request, machine) = (pending(observed)?, observed.machine.as_ref()?);
     let effect = match observed.task.as_ref().filter(|it| it.work == Work::Restart).map(|it| &it.state) {
         Some(State::Running { .. }) => None,
@@ -39,7 +39,7 @@ pub(super) fn next(observed: &Observed) -> Option<(Option<Effect<Action>>, Next)
         }),
         _ => Some(Effect::Act(Action::Restart)),
     };
-    Some((effect, Next::In(AGAIN)))
+    Some((effect, Requeue::In(AGAIN)))
 }
 
 pub(super) async fn act(

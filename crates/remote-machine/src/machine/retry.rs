@@ -9,7 +9,7 @@ const FIRST: Duration = Duration::from_secs(5);
 const LAST: Duration = Duration::from_mins(5);
 /// Secrets without our label are not watched, so they are read this often while something in them is wrong: the person
 /// who has just corrected a key is waiting.
-pub(super) const LOOK_AGAIN: Duration = Duration::from_secs(15);
+pub(super) const REQUEUE_AFTER: Duration = Duration::from_secs(15);
 /// With `cleanUpPolicy: BestEffort`, a clean-up is given up after this many attempts.
 pub(super) const BEST_EFFORT_ATTEMPTS: u32 = 3;
 /// The same while the host is busy: it may be our own clean-up that still works there, after its connection was cut. These

@@ -1,7 +1,7 @@
 //! From a new RemoteMachine to a bootstrapped host.
 
 use api::RemoteMachine;
-use reconcile::{ConditionStatus, Effect, Next};
+use reconcile::{ConditionStatus, Effect, Requeue};
 use remote_machine::machine::{Action, Observed, Step, decide, plan};
 use serde_json::{Value, json};
 
@@ -25,7 +25,7 @@ fn the_finalizer_is_added_first() {
 fn it_waits_for_the_infrastructure_and_for_the_data_and_a_condition_tells_so() {
     let waiting = with(json!({"cluster": {"infrastructureProvisioned": false}}));
     assert_eq!(decide(&waiting), Step::WaitForInfrastructure);
-    assert_eq!(plan(&waiting).next, Next::OnChange);
+    assert_eq!(plan(&waiting).requeue, Requeue::OnChange);
     assert_eq!(condition(&waiting, "BootstrapExecSucceeded").1, "WaitingForInfrastructure");
     let waiting = with(json!({"machine": {"dataSecret": null}, "input": null}));
     assert_eq!(condition(&waiting, "BootstrapExecSucceeded").1, "BootstrapSecretMissing");
@@ -128,7 +128,7 @@ fn the_progress_of_a_bootstrap_is_reported() {
 #[test]
 fn r12_a_failure_is_reported_and_tried_again_after_a_delay_that_grows() {
     let once = task(with(json!({})), "Provision", failed("CommandFailed"), 1);
-    assert_eq!(plan(&once).next, Next::In(std::time::Duration::from_secs(3)));
+    assert_eq!(plan(&once).requeue, Requeue::In(std::time::Duration::from_secs(3)));
     assert_eq!(
         condition(&once, "BootstrapExecSucceeded"),
         (ConditionStatus::False, "CommandFailed".into(), "because".into())
@@ -141,7 +141,7 @@ fn r12_a_failure_is_reported_and_tried_again_after_a_delay_that_grows() {
     let later = task(with(json!({"now": "2026-01-01T00:01:04Z"})), "Provision", failed("CommandFailed"), 1);
     assert_eq!(decide(&later), Step::Provision);
     let often = task(with(json!({})), "Provision", failed("ConnectFailed"), 9);
-    assert_eq!(plan(&often).next, Next::In(std::time::Duration::from_secs(298)));
+    assert_eq!(plan(&often).requeue, Requeue::In(std::time::Duration::from_secs(298)));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use remote_machine::machine::{Action, unhealthy_since};
 
 use super::*;
@@ -30,7 +30,7 @@ fn asks(observed: &Observed) -> bool {
 fn r37_the_host_of_a_healthy_machine_is_never_asked() {
     let observed = at("09:00:00", None);
     assert!(!asks(&observed));
-    assert_eq!(plan(&observed).next, Next::OnChange);
+    assert_eq!(plan(&observed).requeue, Requeue::OnChange);
     assert!(plan(&observed).conditions.iter().all(|it| it.type_ != "K0sRunning"));
 }
 
@@ -41,7 +41,7 @@ fn r37_the_host_is_asked_a_minute_after_its_bootstrap_and_then_less_often() {
     for (time, minutes) in [("00:04:00", 4), ("09:00:00", 15)] {
         let answer = json!({"Checked": {"failure": "noexec", "at": format!("2026-01-01T{time}Z")}});
         let observed = task(at(time, Some(START)), "Check", answer, 0);
-        assert_eq!(plan(&observed).next, Next::In(Duration::from_mins(minutes)));
+        assert_eq!(plan(&observed).requeue, Requeue::In(Duration::from_mins(minutes)));
         assert_eq!(condition(&observed, "K0sRunning").2, "noexec");
         assert_eq!(condition(&observed, "Ready").0, ConditionStatus::True);
     }
@@ -92,7 +92,7 @@ fn r57_a_host_is_inspected_for_an_update_until_nothing_is_found() {
     assert!(asks(&observed("00:00:00", &Value::Null, None)));
     assert!(records(&observed("00:00:01", &Value::Null, Some(&old))));
     let waiting = observed("00:00:10", &old, Some(&old));
-    assert_eq!((records(&waiting), plan(&waiting).next), (false, Next::In(Duration::from_secs(50))));
+    assert_eq!((records(&waiting), plan(&waiting).requeue), (false, Requeue::In(Duration::from_secs(50))));
     assert!(asks(&observed("00:01:00", &old, Some(&old))));
     assert!(
         !records(&observed("00:00:01", &old, Some(&answer(Value::Null)))),

@@ -96,10 +96,8 @@ fn a_pod_that_is_refused_stuck_or_gone_fails_after_a_while() {
             "not reported",
         ),
     ] {
-        let Outcome::Running { message, look_again } = after(seconds - 1, &job, pod) else {
-            panic!("{words}")
-        };
-        assert!(message.contains(words) && look_again == Timestamp::from_second(seconds).ok(), "{message}");
+        let Outcome::Running { message, requeue } = after(seconds - 1, &job, pod) else { panic!("{words}") };
+        assert!(message.contains(words) && requeue == Timestamp::from_second(seconds).ok(), "{message}");
         assert_failed(&after(seconds, &job, pod), cause, words);
     }
 }
@@ -136,7 +134,7 @@ fn a_running_pod_has_until_the_deadline_of_its_job() {
     let running = container("snapshot", &json!({"running": {}}));
     assert!(matches!(
         after(3000, &json!({"active": 1}), Some(&running)),
-        Outcome::Running { look_again: None, .. }
+        Outcome::Running { requeue: None, .. }
     ));
     let late =
         json!({"conditions": [{"type": "FailureTarget", "status": "True", "reason": "DeadlineExceeded"}]});

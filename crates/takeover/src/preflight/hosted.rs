@@ -153,7 +153,7 @@ pub(super) fn entry(observed: &Inventory, cluster: &Value) -> Entry {
         is_ours,
     ) {
         Some(it @ (TakeOverBlocker::Unfinished | TakeOverBlocker::Rollout(_))) => {
-            entry.quote(Code::RolloutUnderWay, [it])
+            entry.quote(Code::RolloutUnderWay, [it]);
         }
         Some(other) => entry.quote(Code::UnknownShape, [other]),
         None => {

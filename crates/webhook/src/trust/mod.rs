@@ -95,7 +95,7 @@ pub async fn keep(client: Client, service: Service, own: OwnCertificate, served:
     loop {
         match tokio::time::timeout(wait, watches.next()).await {
             Ok(Some(Change::Secret(secret))) => {
-                (keeper.secret, has_read_secret) = (secret.map(|it| *it), true)
+                (keeper.secret, has_read_secret) = (secret.map(|it| *it), true);
             }
             Ok(Some(Change::Target(index, target))) => drop(keeper.targets.insert(index, target)),
             Ok(None) => return,

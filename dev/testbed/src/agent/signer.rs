@@ -29,7 +29,7 @@ const INJECT: &str = "cert-manager.io/inject-ca-from";
 const NAME: &str = "testbed-signer";
 /// The file that ends the signer, which may run in another process.
 const RETIRED: &str = "retired";
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The CA in this folder, or a new one.
 pub fn ca(pki: &Path) -> Result<Ca> {
@@ -44,14 +44,14 @@ pub fn ca(pki: &Path) -> Result<Ca> {
 pub async fn retire(pki: &Path) -> Result<()> {
     std::fs::create_dir_all(pki)?;
     std::fs::write(pki.join(RETIRED), "")?;
-    tokio::time::sleep(2 * LOOK_AGAIN).await;
+    tokio::time::sleep(2 * POLL_INTERVAL).await;
     Ok(())
 }
 
 pub async fn sign_until_retired(client: Client, ca: Ca, pki: &Path) -> Result<()> {
     let retired = async {
         while !pki.join(RETIRED).exists() {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     tokio::select! {

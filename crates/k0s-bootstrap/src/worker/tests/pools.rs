@@ -4,7 +4,7 @@ use super::*;
 
 /// Secrets store this digest, so a release that computed another one would replace the data of all pools.
 pub const INPUTS: &str = "d36b9c26fca5b93f";
-const UNTIL_EXTENSION: Next = Next::In(Duration::from_mins(30));
+const UNTIL_EXTENSION: Requeue = Requeue::In(Duration::from_mins(30));
 
 fn pool(changes: Value) -> Observed {
     let token = json!({"id": "abcdef", "expires": "2026-01-01T01:00:00Z"});
@@ -31,7 +31,7 @@ fn c30_the_data_stays_if_a_change_means_nothing_for_it() {
         json!({"owner": {"version": "v1.34.2"}, "config": {"spec": {"version": "v1.34.1"}}}),
         json!({"owner": {"version": "v1.34.2", "deleting": true}}),
     ] {
-        let settled = Step::Host(HostStep::Settled { next: UNTIL_EXTENSION });
+        let settled = Step::Host(HostStep::Settled { requeue: UNTIL_EXTENSION });
         assert_eq!(decide(&pool(changes.clone())), settled, "{changes}");
     }
     assert_eq!(plan(&pool(json!({"data": {"token": null, "inputs": null}}))).effects, [], "it is not ours");
@@ -64,7 +64,7 @@ fn c34_while_new_data_is_impossible_the_old_data_stays_usable() {
         let observed = pool(json!({"owner": {"version": version}}));
         let plan = plan(&observed);
         assert_eq!((&*reason(&observed).1, plan.effects.len()), (why, 0));
-        assert_eq!(plan.next.or_sooner(UNTIL_EXTENSION), plan.next);
+        assert_eq!(plan.requeue.or_sooner(UNTIL_EXTENSION), plan.requeue);
         assert_eq!(plan.status.unwrap().data_secret_name.as_deref(), Some("w1"));
         let later = pool(json!({"owner": {"version": version}, "now": "2026-01-01T00:30:00Z"}));
         assert_eq!(decide(&later), Step::Host(HostStep::ExtendToken));

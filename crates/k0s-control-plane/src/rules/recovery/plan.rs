@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
 use jiff::SignedDuration;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use serde_json::json;
 
 use super::Step;
@@ -13,7 +13,7 @@ use crate::model::recovery::{Action, Phase, RECORD, RestoreRecord, Run};
 use crate::model::{Observed, patch};
 
 /// The Secrets of a store are not watched, and neither is the original of a copy.
-const LOOK_AGAIN: Duration = Duration::from_secs(15);
+const REQUEUE_AFTER: Duration = Duration::from_secs(15);
 /// Each check downloads the whole Snapshot.
 const RETRY: SignedDuration = SignedDuration::from_mins(2);
 
@@ -72,7 +72,7 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<crate::model::Act
     }
 }
 
-pub fn next(observed: &Observed) -> Next {
+pub fn next(observed: &Observed) -> Requeue {
     let own = &observed.recovery;
-    if own.record.run.is_some() || own.has_original { Next::In(LOOK_AGAIN) } else { Next::OnChange }
+    if own.record.run.is_some() || own.has_original { Requeue::In(REQUEUE_AFTER) } else { Requeue::OnChange }
 }

@@ -18,7 +18,7 @@ use crate::model::tunnel::Action;
 use crate::rules::objects::as_controller;
 
 /// Nodes, objects of others and the client in the workload cluster are not watched.
-const LOOK_AGAIN: Duration = Duration::from_secs(15);
+const REQUEUE_AFTER: Duration = Duration::from_secs(15);
 /// A rollout waits for this.
 const LOOK_FOR_CLIENT: Duration = Duration::from_secs(5);
 
@@ -102,5 +102,5 @@ pub fn next(observed: &Observed, facts: &membership::Facts) -> Option<Duration> 
     let times = [status::overdue_at(observed), observed.tunnel.keys.timer].into_iter().flatten();
     let until_then =
         times.filter(|at| *at > observed.now).map(|at| at.duration_since(observed.now).unsigned_abs());
-    until_then.chain(waits.then_some(LOOK_AGAIN)).min()
+    until_then.chain(waits.then_some(REQUEUE_AFTER)).min()
 }

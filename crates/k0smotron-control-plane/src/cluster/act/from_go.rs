@@ -7,7 +7,7 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use reconcile::{FieldManager, ObjectId};
 use serde_json::json;
-use takeover::hosted::{self, MembersRecord, TAKEN_OVER};
+use takeover::hosted::{self, TAKEN_OVER, TakeOverRecord};
 
 use super::Actor;
 use crate::cluster::rules::from_go::recognition;
@@ -53,7 +53,7 @@ impl Actor<'_> {
         {
             reconcile.delete(&what, &job.uid().unwrap_or_default()).await?;
         }
-        let patch = json!({"metadata": {"annotations": {TAKEN_OVER: MembersRecord { cron_job: None, ..record }.text()}}});
+        let patch = json!({"metadata": {"annotations": {TAKEN_OVER: TakeOverRecord { cron_job: None, ..record }.text()}}});
         reconcile.patch(&ObjectId::of::<StatefulSet>(&metadata.namespace, &set.name), &set.uid, &patch).await
     }
 }

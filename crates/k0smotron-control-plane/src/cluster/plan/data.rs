@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::HostedCluster;
 use api::reasons::cluster::events as event;
-use reconcile::{Effect, Event, Guard, Next, ObjectId};
+use reconcile::{Effect, Event, Guard, ObjectId, Requeue};
 use serde_json::json;
 
 use super::action::Action;
@@ -45,7 +45,7 @@ pub(super) fn stay_down(plan: &mut ClusterPlan, situation: &Situation<'_>, permi
     plan.effects.extend(disrupt::surplus_pods(situation));
     plan.independent.extend(record_volume(situation));
     // A restored PVC may lack the labels by which PVCs are watched.
-    plan.next = plan.next.or_sooner(Next::In(Duration::from_mins(1)));
+    plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_mins(1)));
 }
 
 /// No volume is deleted, so a pod that finds data after all starts with it.

@@ -10,7 +10,7 @@ use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::ValidationError;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
-use reconcile::{Effect, Event, Guard, Next, Plan, PublishWhen};
+use reconcile::{Effect, Event, Guard, Plan, PublishWhen, Requeue};
 use serde_json::{Value, json};
 use takeover::hosted::{KEPT, TAKEN_OVER, TakeOverRecord};
 
@@ -51,7 +51,7 @@ pub fn plan(observed: &Observed) -> Option<ClusterPlan> {
         )),
     };
     // The deletion of a StatefulSet without an owner triggers nothing.
-    plan.next = Next::In(Duration::from_mins(1));
+    plan.requeue = Requeue::In(Duration::from_mins(1));
     Some(plan)
 }
 
@@ -234,7 +234,7 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     }
     for (from, message) in keys::warnings(observed, &situation.desired) {
         if from > observed.now {
-            plan.next = plan.next.or_sooner(until(observed, from));
+            plan.requeue = plan.requeue.or_sooner(until(observed, from));
         } else {
             plan.events
                 .push(Event { publish: PublishWhen::New, ..Event::warning(event::CONVERSION_DUE, message) });

@@ -17,7 +17,7 @@ use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Condition, ConditionStatus, Effect, Event, Next, ObjectId, Plan};
+use reconcile::{Condition, ConditionStatus, Effect, Event, ObjectId, Plan, Requeue};
 use serde_json::json;
 
 use super::action::Action;
@@ -38,7 +38,7 @@ pub(super) const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
 /// How long it waits otherwise.
 const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(15);
 /// The end of a problem triggers a reconcile. This one keeps its message current.
-const AGAIN: Next = Next::In(Duration::from_mins(5));
+const AGAIN: Requeue = Requeue::In(Duration::from_mins(5));
 
 /// The plan, if one of these rules applies.
 pub(super) fn plan(observed: &Observed) -> Option<ClusterPlan> {
@@ -107,7 +107,7 @@ fn deletion(observed: &Observed) -> Option<ClusterPlan> {
         deleting::WAITING_FOR_HOSTING_CLUSTER,
         message,
     ));
-    plan.next = plan.next.or_sooner(until(observed, end));
+    plan.requeue = plan.requeue.or_sooner(until(observed, end));
     Some(plan)
 }
 
@@ -233,6 +233,6 @@ pub(super) fn report(observed: &Observed, reason: Reason, message: &str) -> Clus
         plan.events.push(Event::of(&conditions[1], true));
     }
     (plan.status, plan.conditions) = status::of_unobserved(observed, conditions);
-    plan.next = AGAIN;
+    plan.requeue = AGAIN;
     plan
 }

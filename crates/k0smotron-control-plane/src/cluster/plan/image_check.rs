@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::reasons::cluster::events;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Next};
+use reconcile::{Effect, Event, Requeue};
 use serde_json::json;
 
 use super::{ClusterPlan, annotate_cluster, disrupt, until};
@@ -41,11 +41,11 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
         Some(ImageCheck { state: State::Running(end) | State::TurnedAway(_, end), .. })
             if observed.now < *end =>
         {
-            plan.next = plan.next.or_sooner(until(observed, *end));
+            plan.requeue = plan.requeue.or_sooner(until(observed, *end));
         }
         // Quotas and policies are not watched.
         Some(_) if observed.placement.image_check.refusal.is_some() => {
-            plan.next = plan.next.or_sooner(Next::In(Duration::from_mins(1)));
+            plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_mins(1)));
         }
         _ => {}
     }

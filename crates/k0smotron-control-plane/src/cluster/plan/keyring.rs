@@ -6,7 +6,7 @@ use std::time::Duration;
 use api::reasons::cluster::{events as event, secrets_encrypted};
 use encryption::{Change, Next as Rotation};
 use k8s_openapi::api::core::v1::Secret;
-use reconcile::{Effect, Event, Guard, Next, ObjectId};
+use reconcile::{Effect, Event, Guard, ObjectId, Requeue};
 use serde_json::json;
 
 use super::action::Action;
@@ -52,9 +52,9 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
         }
         Rotation::Rewrite(pass, _) => {
             plan.independent.push(Effect::Act(Action::RewriteSecrets(pass.clone())));
-            plan.next = Next::In(Duration::ZERO);
+            plan.requeue = Requeue::In(Duration::ZERO);
         }
-        Rotation::Wait(.., Some(at)) => plan.next = plan.next.or_sooner(until(observed, *at)),
+        Rotation::Wait(.., Some(at)) => plan.requeue = plan.requeue.or_sooner(until(observed, *at)),
         _ => {}
     }
 }

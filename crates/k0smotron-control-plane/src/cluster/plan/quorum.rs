@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::quorum::RECOVER_ETCD;
 use api::reasons::cluster::{etcd_healthy, events as event};
-use reconcile::{Effect, Event, Next};
+use reconcile::{Effect, Event, Requeue};
 use serde_json::json;
 
 use super::{ClusterPlan, SOON, annotate_cluster, disrupt};
@@ -15,7 +15,7 @@ use crate::cluster::rules::permits::Permit;
 use crate::cluster::situation::Situation;
 
 /// How often the members of an etcd without a quorum are asked how far they have got.
-const ASK_AGAIN: Next = Next::In(Duration::from_secs(15));
+const ASK_AGAIN: Requeue = Requeue::In(Duration::from_secs(15));
 
 pub(super) fn step(
     plan: &mut ClusterPlan,
@@ -24,7 +24,7 @@ pub(super) fn step(
     permit: Option<Permit>,
 ) {
     let Situation { observed, desired, .. } = situation;
-    plan.next = plan.next.or_sooner(SOON);
+    plan.requeue = plan.requeue.or_sooner(SOON);
     let effect = match step {
         QuorumStep::Begin(recovery) => permit
             .and(situation.record())
@@ -52,8 +52,8 @@ pub(super) fn step(
 pub(super) fn accompany(plan: &mut ClusterPlan, Situation { observed, .. }: &Situation<'_>) {
     if plan.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST) {
         let is_known = observed.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
-        plan.next = plan.next.or_sooner(if is_known { ASK_AGAIN } else { SOON });
+        plan.requeue = plan.requeue.or_sooner(if is_known { ASK_AGAIN } else { SOON });
     } else if lacks_record(observed) {
-        plan.next = plan.next.or_sooner(ASK_AGAIN);
+        plan.requeue = plan.requeue.or_sooner(ASK_AGAIN);
     }
 }

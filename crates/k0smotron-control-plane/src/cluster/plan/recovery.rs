@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::reasons::cluster::events as event;
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Guard, Next};
+use reconcile::{Effect, Event, Guard, Requeue};
 use serde_json::json;
 
 use super::action::Action;
@@ -156,7 +156,7 @@ pub(super) fn accompany(
     plan.independent.extend(change(observed, record));
     if observed.recovery.jobs_are_forbidden {
         // Roles in a hosting cluster are not watched.
-        plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(30)));
+        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
     }
     let jobs = &observed.recovery.jobs;
     let others = jobs.iter().filter(|job| recovery.job.as_ref().is_none_or(|it| it.name != job.name));
@@ -170,12 +170,12 @@ pub(super) fn accompany(
         && !plan.disruptive
     {
         plan.independent.push(Effect::Act(Action::SeparateCopy));
-        plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(2)));
+        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(2)));
     }
     if record.has_old_tokens && record.phase == DataPhase::Serving && observed.ready() > 0 && !plan.disruptive
     {
         plan.independent.push(Effect::Act(Action::RevokeOldTokens));
         // The workload cluster may not answer.
-        plan.next = plan.next.or_sooner(Next::In(Duration::from_secs(30)));
+        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
     }
 }

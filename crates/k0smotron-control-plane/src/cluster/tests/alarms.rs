@@ -1,6 +1,6 @@
 //! What healthy clusters pass through is no alarm, and the same state is one when it lasts (H-43).
 
-use reconcile::{ConditionStatus, Effect, Next};
+use reconcile::{ConditionStatus, Effect, Requeue};
 use serde_json::json;
 use workload::{PushFailure, Reach};
 
@@ -23,7 +23,7 @@ fn is_calm_until_it_lasts(mut observed: Observed, type_: &str, calm: &str, fault
     observed.status.conditions = vec![serde_json::from_value(stored).unwrap()];
     let began = observed.now;
     while warnings(&observed).is_empty() {
-        let Next::In(delay) = plan(&observed).next else { panic!("no timer") };
+        let Requeue::In(delay) = plan(&observed).requeue else { panic!("no timer") };
         observed.now += delay;
         assert!(observed.now.duration_since(began).as_secs() < 120);
     }

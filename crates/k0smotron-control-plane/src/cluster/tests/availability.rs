@@ -32,7 +32,7 @@ fn h70_outside_the_window_no_pod_restarts_and_the_condition_names_the_opening() 
     let observed = changed(settled(ETCD), &format!("{}\n{WINDOW}", newer(ETCD)));
     let closed = plan(&observed);
     assert!(!closed.disruptive);
-    assert_eq!(closed.next, reconcile::Next::In(std::time::Duration::from_hours(14)));
+    assert_eq!(closed.requeue, reconcile::Requeue::In(std::time::Duration::from_hours(14)));
     let up_to_date = condition(&closed, "ControlPlaneUpToDate");
     assert!(up_to_date.reason == "OutsideWindow" && up_to_date.message.ends_with("2026-06-02T02:00:00Z"));
     for (time, open) in [("01:59:59", false), ("02:00:00", true), ("02:59:59", true), ("03:00:00", false)] {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, disposable, settled};
@@ -137,7 +137,7 @@ fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is
         |observed: &Observed| effects(&plan(observed)).iter().any(|effect| effect.starts_with("PushConfig"));
     assert!(!pushes(&observed));
     assert_eq!(condition(&plan(&observed), "ConfigApplied").reason, "Rejected");
-    assert!(matches!(plan(&observed).next, Next::In(soon) if soon <= Duration::from_secs(2)));
+    assert!(matches!(plan(&observed).requeue, Requeue::In(soon) if soon <= Duration::from_secs(2)));
     let later = Observed { now: observed.push_failed.as_ref().unwrap().again, ..observed.clone() };
     assert!(pushes(&later));
     observed.spec.k0s_config = applied;

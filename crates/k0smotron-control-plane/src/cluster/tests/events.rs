@@ -1,7 +1,7 @@
 //! Events, and the conditions that they repeat.
 
 use jiff::SignedDuration;
-use reconcile::{ConditionStatus, Effect, Event, Next, PublishWhen};
+use reconcile::{ConditionStatus, Effect, Event, PublishWhen, Requeue};
 use workload::Reach;
 
 use super::settled::{condition, settled, three_members};
@@ -33,7 +33,7 @@ fn a_ca_that_expires_within_180_days_is_reported_once_a_week() {
     expire_in(181, &mut observed);
     let early = plan(&observed);
     assert!(condition(&early, "CertificatesAvailable").message.is_empty());
-    assert!(matches!(early.next, Next::In(time) if time <= std::time::Duration::from_hours(24)));
+    assert!(matches!(early.requeue, Requeue::In(time) if time <= std::time::Duration::from_hours(24)));
     let mut weeks = Vec::new();
     for left in [179, 176, 174] {
         expire_in(left, &mut observed);
@@ -97,7 +97,7 @@ fn a_promoted_member_that_is_not_ready_yet_is_scaling_and_not_a_lost_quorum() {
     let growing = plan(&observed);
     assert_eq!(condition(&growing, "EtcdHealthy").reason, "Scaling");
     assert_eq!(condition(&growing, "EtcdHealthy").status, ConditionStatus::False);
-    assert!(matches!(growing.next, Next::In(_)), "a timer looks again");
+    assert!(matches!(growing.requeue, Requeue::In(_)), "a timer looks again");
     observed.now = now.checked_add(SignedDuration::from_mins(2)).unwrap();
     assert_eq!(condition(&plan(&observed), "EtcdHealthy").reason, "QuorumLost");
 }

@@ -61,7 +61,7 @@ fn a_pod_restarts_once_if_the_kubelet_has_not_grown_its_file_system_in_time() {
     }
     let waiting = plan(&observed);
     assert_eq!(waiting.step, "VolumesGrowing");
-    assert_eq!(waiting.next, reconcile::Next::In(std::time::Duration::from_mins(3)));
+    assert_eq!(waiting.requeue, reconcile::Requeue::In(std::time::Duration::from_mins(3)));
 
     observed.now += SignedDuration::from_mins(3);
     assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-etcd-1"], "the leader is last");

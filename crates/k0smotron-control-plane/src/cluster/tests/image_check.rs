@@ -162,7 +162,7 @@ fn h142_the_switch_waits_while_the_pod_of_its_check_is_refused() {
             "{message}"
         );
         assert!(stays(&observed) && created(&observed).is_none());
-        assert!(matches!(plan(&observed).next, reconcile::Next::In(delay) if delay.as_secs() <= 60));
+        assert!(matches!(plan(&observed).requeue, reconcile::Requeue::In(delay) if delay.as_secs() <= 60));
     }
 }
 

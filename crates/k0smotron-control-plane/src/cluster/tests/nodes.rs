@@ -67,7 +67,7 @@ fn h96_after_an_outage_of_most_nodes_the_slower_ones_get_their_time_again() {
 fn h96_a_controller_without_data_leaves_a_dead_node_after_half_a_minute() {
     let observed = kill(spread(ETCD), "n0");
     let waits = plan(&observed);
-    assert!(!waits.disruptive && waits.next == reconcile::Next::In(std::time::Duration::from_secs(30)));
+    assert!(!waits.disruptive && waits.requeue == reconcile::Requeue::In(std::time::Duration::from_secs(30)));
     let forces = plan(&later(observed, 30));
     assert_eq!(effects(&forces), [r#"ForcePod("kmc-one-0", "uid-of-kmc-one-0")"#]);
     assert!(forces.disruptive);

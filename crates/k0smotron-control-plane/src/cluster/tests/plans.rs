@@ -1,7 +1,7 @@
 //! Creating, scaling and deleting a cluster: one rule per test.
 
 use kube::ResourceExt as _;
-use reconcile::{ConditionStatus, Effect, Next};
+use reconcile::{ConditionStatus, Effect, Requeue};
 
 use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{after, created, effects, exposed, with_keys, with_spec};
@@ -69,7 +69,11 @@ fn a_cluster_with_ready_replicas_is_settled_and_available() {
             "{:?}",
             effects(&plan)
         );
-        assert!(matches!(plan.next, Next::In(wait) if wait.as_secs() > 86_400 * 100), "{:?}", plan.next);
+        assert!(
+            matches!(plan.requeue, Requeue::In(wait) if wait.as_secs() > 86_400 * 100),
+            "{:?}",
+            plan.requeue
+        );
     }
 }
 
@@ -148,7 +152,7 @@ fn h_101_etcd_outlives_the_pods_of_the_control_plane_unless_they_hang() {
     let (mut stopped, mut late) = (observed.clone(), observed.clone());
     stopped.pods.clear();
     late.now += jiff::SignedDuration::from_secs(15);
-    assert_ne!(plan(&observed).next, plan(&late).next, "no event says that the time is over");
+    assert_ne!(plan(&observed).requeue, plan(&late).requeue, "no event says that the time is over");
     for observed in [stopped, late] {
         assert_eq!(effects(&plan(&observed)), ["delete StatefulSet kmc-one-etcd"]);
     }

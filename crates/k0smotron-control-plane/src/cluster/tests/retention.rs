@@ -2,7 +2,7 @@
 
 use jiff::SignedDuration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use reconcile::{Effect, Guard, Next};
+use reconcile::{Effect, Guard, Requeue};
 use serde_json::{Value, json};
 
 use super::settled::settled;
@@ -58,7 +58,7 @@ fn pvcs_that_stay_lose_their_owner_before_the_statefulset_is_deleted() {
         "its controller may still make it an owner: {:?}",
         effects(&waits)
     );
-    assert!(matches!(waits.next, Next::In(_)), "{:?}", waits.next);
+    assert!(matches!(waits.requeue, Requeue::In(_)), "{:?}", waits.requeue);
 
     // Its controller has changed all PVCs except the one without a pod.
     observed.etcd.as_mut().unwrap().fact.current = true;
@@ -93,7 +93,7 @@ fn the_owners_of_a_pvc_are_changed_only_if_nobody_else_has_changed_it() {
 #[test]
 fn a_statefulset_controller_that_does_not_run_does_not_hold_up_a_deletion() {
     let mut observed = retained(deleted(DELETED, KEPT));
-    let Next::In(wait) = plan(&observed).next else { panic!("it waits for ever") };
+    let Requeue::In(wait) = plan(&observed).requeue else { panic!("it waits for ever") };
     observed.now = observed.now.checked_add(SignedDuration::try_from(wait).unwrap()).unwrap();
     assert_eq!(patches(&plan(&observed)).len(), 3, "the PVCs are kept all the same");
     observed.claims.iter_mut().for_each(|claim| claim.owners.clear());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use jiff::SignedDuration;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use workload::Reach;
 
 use super::settled::{ETCD, SQLITE, condition, disposable, settled};
@@ -117,7 +117,11 @@ fn a_rollout_that_waits_for_an_old_pod_is_not_looked_at_all_the_time() {
     (observed.pods[0].fact.ready_since, observed.pods[0].fact.unready_since) = (None, Some(observed.now));
     let next = plan(&observed);
     assert!(!next.disruptive);
-    assert!(!matches!(next.next, Next::In(soon) if soon < Duration::from_secs(1)), "{:?}", next.next);
+    assert!(
+        !matches!(next.requeue, Requeue::In(soon) if soon < Duration::from_secs(1)),
+        "{:?}",
+        next.requeue
+    );
 }
 
 #[test]
@@ -178,7 +182,11 @@ fn a_container_that_has_run_305_days_restarts() {
     observed.etcd_pods[0].fact.ready_since = None;
     let waits = plan(&observed);
     assert!(!waits.disruptive);
-    assert!(!matches!(waits.next, Next::In(soon) if soon < Duration::from_secs(1)), "{:?}", waits.next);
+    assert!(
+        !matches!(waits.requeue, Requeue::In(soon) if soon < Duration::from_secs(1)),
+        "{:?}",
+        waits.requeue
+    );
     let mut sqlite = settled(SQLITE);
     sqlite.now = observed.now;
     assert!(
@@ -197,7 +205,11 @@ fn k_27_pods_that_are_older_than_rollout_after_restart_once_when_it_has_passed()
     let mut observed = after(observed, &recorded);
     let waits = plan(&observed);
     assert!(!waits.disruptive, "{:?}", effects(&waits));
-    assert!(matches!(waits.next, Next::In(left) if left <= Duration::from_hours(1)), "{:?}", waits.next);
+    assert!(
+        matches!(waits.requeue, Requeue::In(left) if left <= Duration::from_hours(1)),
+        "{:?}",
+        waits.requeue
+    );
     observed.now = time;
     for ordinal in [2, 1, 0] {
         assert_eq!(effects(&plan(&observed)), [format!("delete Pod kmc-one-{ordinal}")]);
@@ -236,7 +248,7 @@ fn an_upgrade_blocked_by_old_nodes_stays_blocked_while_the_nodes_are_unknown() {
     let blocked = condition(&plan(&observed), "ControlPlaneUpToDate").clone();
     assert_eq!(blocked.reason, "UpgradeBlocked");
     assert!(
-        matches!(plan(&observed).next, Next::In(soon) if soon <= Duration::from_mins(1)),
+        matches!(plan(&observed).requeue, Requeue::In(soon) if soon <= Duration::from_mins(1)),
         "updates of nodes are not watched"
     );
     let former = serde_json::json!({"type": blocked.type_, "status": "False", "reason": blocked.reason,
@@ -266,7 +278,7 @@ fn an_upgrade_waits_a_while_for_a_workload_cluster_that_does_not_answer() {
     let waits = condition(&next, "ControlPlaneUpToDate");
     assert_eq!(waits.reason, "UpgradeBlocked");
     assert!(waits.message.ends_with("no answer within 2 s"), "{}", waits.message);
-    assert!(matches!(next.next, Next::In(soon) if soon <= Duration::from_secs(2)));
+    assert!(matches!(next.requeue, Requeue::In(soon) if soon <= Duration::from_secs(2)));
     assert_eq!(
         after(observed.clone(), &next).control_plane.unwrap().fact.image(),
         observed.control_plane.unwrap().fact.image()

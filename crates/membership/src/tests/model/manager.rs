@@ -98,7 +98,7 @@ impl Manager {
             Step::EndRemediation => world.remediation = None,
             Step::ReleaseInitLock => world.init_lock = None,
             Step::RecordJoining(name) => {
-                machine(world, name, |it| it.record = JoinRecord::Joining(time(now)))
+                machine(world, name, |it| it.record = JoinRecord::Joining(time(now)));
             }
             Step::RecordJoined(name) => {
                 world.initialized = true;

@@ -11,7 +11,7 @@ use api::remote_machine::CleanUpPolicy;
 use api::{PooledRemoteMachine, PooledRemoteMachineStatus};
 use jiff::Timestamp;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Next, Plan};
+use reconcile::{Effect, Event, Plan, Requeue};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -120,7 +120,7 @@ pub(super) fn plan(observed: &ObservedHost) -> Plan<PooledRemoteMachineStatus, A
         Some((State::Failed { at, .. }, failures)) => {
             let has_logged_in = task.is_some_and(|it| it.work == Work::CleanUp);
             match retry::remaining(observed.now, failures, *at) {
-                Some(left) => plan.next = Next::In(left),
+                Some(left) => plan.requeue = Requeue::In(left),
                 None if has_logged_in => {
                     return only("CleanUp", "another attempt", Effect::Act(Action::CleanUp));
                 }

@@ -169,8 +169,8 @@ impl Rules<'_> {
         let state = match job.map(|job| (&job.outcome, job.failed_since)) {
             None => running(&format!("Job {name} is being created")),
             Some((Outcome::Done(_), _)) => return None,
-            Some((Outcome::Running { message, look_again }, _)) => {
-                Recovery { timer: *look_again, ..running(message) }
+            Some((Outcome::Running { message, requeue }, _)) => {
+                Recovery { timer: *requeue, ..running(message) }
             }
             Some((Outcome::Failed(failure), since)) => {
                 let failed = self.failure(snapshot, &failure.to_string());

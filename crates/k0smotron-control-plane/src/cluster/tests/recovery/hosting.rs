@@ -1,7 +1,7 @@
 //! Backups and restores in a hosting cluster.
 
 use api::snapshot::FINAL;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 
 use super::super::settled::ETCD;
 use super::world::World;
@@ -15,7 +15,7 @@ use crate::cluster::stays_in_management_cluster;
 fn h130_without_the_rights_for_jobs_a_hibernation_waits_for_no_snapshot() {
     let mut world = World::new(ETCD);
     world.observed.recovery.jobs_are_forbidden = true;
-    assert_eq!(plan(&world.observed()).next, Next::In(std::time::Duration::from_secs(30)));
+    assert_eq!(plan(&world.observed()).requeue, Requeue::In(std::time::Duration::from_secs(30)));
     world.observed.spec.hibernate = Some(true);
     world.rounds(8);
     assert!(world.observed.pods.is_empty() && world.observed.etcd_pods.is_empty());

@@ -121,7 +121,7 @@ impl World {
                 self.require(is_saved, "the last copy is deleted");
             }
             Effect::Act(Action::StartJob(job)) => {
-                let outcome = Outcome::Running { message: String::new(), look_again: None };
+                let outcome = Outcome::Running { message: String::new(), requeue: None };
                 observed.recovery.jobs.push(JobFact {
                     name: job.name.clone(),
                     uid: String::new(),

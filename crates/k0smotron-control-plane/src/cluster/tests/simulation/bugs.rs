@@ -1,7 +1,7 @@
 //! Mistakes that the rules could have. They are planted in what the rules observe or plan.
 
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
-use reconcile::{Effect, Next};
+use reconcile::{Effect, Requeue};
 use serde_json::Value;
 
 use super::database::keys_of;
@@ -87,7 +87,7 @@ impl Bug {
     pub fn spoil(self, plan: &mut ClusterPlan) {
         plan.disruptive &= self != Self::TrustsTheCache;
         if self == Self::SetsNoTimers {
-            plan.next = Next::OnChange;
+            plan.requeue = Requeue::OnChange;
         }
         for effect in plan.effects.iter_mut().chain(&mut plan.independent) {
             match effect {

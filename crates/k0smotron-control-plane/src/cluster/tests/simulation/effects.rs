@@ -263,7 +263,7 @@ impl World {
                 self.put_secret(&name, fact).annotations.insert(REPLACE_CAS.to_owned(), mark);
             }
             Action::StartJob(job) => {
-                let outcome = Outcome::Running { message: String::new(), look_again: None };
+                let outcome = Outcome::Running { message: String::new(), requeue: None };
                 self.api.recovery.jobs.push(JobFact {
                     name: job.name.clone(),
                     uid: String::new(),

@@ -6,7 +6,7 @@ use cluster_api::conditions::find;
 use encryption::Progress;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use reconcile::{Next, PublishWhen};
+use reconcile::{PublishWhen, Requeue};
 use workload::Reach;
 
 use super::kubernetes::{NODES, memory};
@@ -69,9 +69,9 @@ impl World {
             return false;
         }
         self.manager.step = format!("{}: {}", next.step, next.message);
-        self.manager.due = match next.next {
-            Next::OnChange => None,
-            Next::In(delay) => Some(self.api.now + delay),
+        self.manager.due = match next.requeue {
+            Requeue::OnChange => None,
+            Requeue::In(delay) => Some(self.api.now + delay),
         };
         let (mut has_written, mut safety) = (false, self.safety());
         for effect in next.all_effects() {
