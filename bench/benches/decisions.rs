@@ -1,18 +1,18 @@
 //! Benchmarks of decisions: a reconcile of a settled hosted control plane, from observation to plan, without I/O.
 
-#![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)] // macros of criterion; a benchmark may panic
+#![allow(clippy::unwrap_used, clippy::expect_used)] // a benchmark may panic
 
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use k0smotron_control_plane::cluster;
-use k0smotron_control_plane::cluster::decide::decide;
-use k0smotron_control_plane::cluster::plan::plan;
-use k0smotron_control_plane::cluster::situation::Situation;
+use hosted::decide::decide;
+use hosted::plan::plan;
+use hosted::situation::Situation;
+use hosted::{action, certificates, desired, endpoint, observed, plan};
 
 // The observations of the tests of this controller.
-#[allow(dead_code, missing_docs, clippy::pedantic)]
-#[path = "../../crates/k0smotron-control-plane/src/cluster/tests/world.rs"]
+#[allow(dead_code, clippy::pedantic)]
+#[path = "../../crates/hosted/src/tests/world.rs"]
 mod world;
 
 const SPECS: [(&str, &str); 3] = [

@@ -1,6 +1,6 @@
 //! Benchmarks of bootstrap data: rendered as cloud-config and parsed again, and rendered for Ignition.
 
-#![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)] // macros of criterion; a benchmark may panic
+#![allow(clippy::unwrap_used, clippy::expect_used)] // a benchmark may panic
 
 use std::hint::black_box;
 

@@ -7,6 +7,9 @@
 //! its conditions and events can say. The types are those of v1beta2; [`conversion`] derives v1beta1 from them.
 //! This crate has no client, no clock and no controllers.
 
+// The doc comments of fields are the descriptions that `kubectl explain` shows.
+#![deny(missing_docs)]
+
 pub mod admission;
 pub mod auxiliary_pod;
 pub mod backup;

@@ -228,10 +228,10 @@ fn start_backups(context: &Context, flags: &Flags, workloads: &WorkloadClusters)
 
 /// Returns the number of started controllers.
 fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> usize {
-    use k0smotron_control_plane::{cluster, join_token_request};
+    use hosted::join_token_request;
     let concurrency = flags.concurrency_of::<api::HostedCluster>();
     let cross_namespace_grants = flags.cross_namespace_grants == "required";
-    let operator = cluster::Operator {
+    let operator = hosted::Operator {
         cluster_domain: flags.cluster_domain.clone(),
         image_registry: Some(flags.image_registry.clone()).filter(|registry| !registry.is_empty()),
         unpacked_k0s_image: Some(flags.unpacked_k0s_image.clone()).filter(|name| !name.is_empty()),
@@ -244,10 +244,10 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
             .collect(),
         cross_namespace_grants,
         allow_hosting_proxy: flags.allow_hosting_proxy,
-        ..cluster::Operator::default()
+        ..hosted::Operator::default()
     };
-    let options = cluster::Options { operator, workloads: workloads.clone(), concurrency };
-    context.spawn(cluster::run(context.of_one_controller(), options));
+    let options = hosted::Options { operator, workloads: workloads.clone(), concurrency };
+    context.spawn(hosted::run(context.of_one_controller(), options));
     let options = join_token_request::Options {
         workloads: workloads.clone(),
         concurrency: flags.concurrency_of::<api::JoinTokenRequest>(),

@@ -32,7 +32,6 @@ pub struct Task {
 
 /// What a Job does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[allow(missing_docs)] // each variant explains its fields
 pub enum Action {
     /// Encrypts the database for the recipients and uploads it. Reads it back if it has a URL and a key for that.
     /// `probe` reads a file that does not exist, to learn why an upload has failed.

@@ -28,7 +28,6 @@ pub enum Volume {
 
 /// A database to take a snapshot of.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs)] // each variant explains its fields
 pub enum Source {
     /// The most advanced of the members that answer. Both Secrets are of the type TLS.
     HostedEtcd { endpoints: Vec<String>, ca_secret: String, client_secret: String },
@@ -51,7 +50,6 @@ impl Source {
 
 /// The work of one Job.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs)] // each variant explains its fields
 pub enum Work<'a> {
     /// Stores a snapshot at `path` that both `key` and the user's `recipient` open, and reads it back. A Job on a
     /// controller gets nothing that reads, so `ReadBack` must follow.

@@ -31,7 +31,6 @@ pub use oldest::{OLDEST_KUBERNETES, oldest_apiserver};
 
 /// A program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs)] // each is the program of that name
 pub enum Tool {
     Etcd,
     Etcdctl,

@@ -87,12 +87,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "networking.k8s.io/networkpolicies",
         "used in the long run, by the scenario observed",
     ),
-    (
-        "control-plane",
-        "create",
-        "/pods",
-        "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",
-    ),
+    ("control-plane", "create", "/pods", "the dry run for a changed pod template; tested in crates/hosted"),
     ("bootstrap", "delete", "/secrets", POOLS),
     (
         "bootstrap",
@@ -140,7 +135,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "control-plane",
         "delete",
         "/services",
-        "the Service of a former type, after ten minutes (H-38); tested in crates/k0smotron-control-plane",
+        "the Service of a former type, after ten minutes (H-38); tested in crates/hosted",
     ),
     (
         "control-plane",
@@ -152,7 +147,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "control-plane",
         "delete",
         "k0smotron.io/jointokenrequests",
-        "requests of a deleted cluster (H-56); tested in crates/k0smotron-control-plane",
+        "requests of a deleted cluster (H-56); tested in crates/hosted",
     ),
     (
         "control-plane",

@@ -4,6 +4,7 @@ use anyhow::Context as _;
 use api::hosted::{HostedCluster, HostedControlPlaneSpec};
 use api::records::{CLUSTER_ID, KEPT_RANGES};
 use cluster_api::cluster::ApiEndpoint;
+use hosted_storage::Storage;
 use kube::ResourceExt;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use reconcile::{ObjectId, part_of};
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 
 use super::observe::{ClusterFacts, InfrastructureFacts, Observed};
 use super::{GROUP, KIND, ranges};
-use crate::cluster::Storage;
 
 /// The reason in the annotation that holds back `clusterctl move` (K-28).
 pub const DATA_STAYS: &str =

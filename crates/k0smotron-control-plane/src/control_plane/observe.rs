@@ -13,6 +13,7 @@ use cluster_api::cluster::{ApiEndpoint, ClusterNetwork};
 use cluster_api::contract::{Contract, InfrastructureCluster};
 use cluster_api::names::{ANNOTATION_MANAGED_BY, FINALIZER_ORPHAN, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
 use cluster_api::reference::ContractVersionedObjectReference;
+use hosted_storage::{Source, Storage, read_source};
 use kube::ResourceExt;
 use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
@@ -20,8 +21,6 @@ use serde::{Deserialize, Serialize};
 use super::from_go::{self, GoFacts};
 use super::recovery::MachineFact;
 use super::{ControlPlanes, KIND};
-use crate::cluster::Storage;
-use crate::cluster::observe::{Source, database::read_source};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";

@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use api::kinds::{Kind, Version};
 use futures::TryStreamExt as _;
-use k0smotron_control_plane::{cluster, control_plane, join_token_request, time_to_live};
+use hosted::join_token_request;
+use k0smotron_control_plane::{control_plane, time_to_live};
 use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
 use kube::api::{
     Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams, WatchEvent, WatchParams,
@@ -172,8 +173,8 @@ fn newer(bed: &Bed) -> (Context, WorkloadClusters) {
 
 fn start_the_rest((context, workloads): &(Context, WorkloadClusters)) {
     let (own, workloads, concurrency) = (|| context.of_one_controller(), || workloads.clone(), 2);
-    let operator = cluster::Operator::default();
-    context.spawn(cluster::run(own(), cluster::Options { operator, workloads: workloads(), concurrency }));
+    let operator = hosted::Operator::default();
+    context.spawn(hosted::run(own(), hosted::Options { operator, workloads: workloads(), concurrency }));
     context.spawn(control_plane::run(own(), concurrency));
     context.spawn(k0s_control_plane::run(
         own(),

@@ -18,13 +18,13 @@ mod actor;
 #[path = "../../../k0s-control-plane/tests/machines/autopilot.rs"]
 mod autopilot;
 #[allow(dead_code, reason = "shared with other tests")]
-#[path = "../../../k0smotron-control-plane/tests/hosted/etcds.rs"]
+#[path = "../../../hosted/tests/hosted/etcds.rs"]
 mod etcds;
 #[allow(dead_code, reason = "shared with other tests")]
 #[path = "../../../k0s-control-plane/tests/machines/objects.rs"]
 mod objects;
 #[allow(dead_code, reason = "shared with other tests")]
-#[path = "../../../k0smotron-control-plane/tests/hosted/world.rs"]
+#[path = "../../../hosted/tests/hosted/world.rs"]
 mod world;
 
 use std::env;

@@ -24,7 +24,7 @@ macro_rules! codes {
     ($($severity:ident: $($code:ident),+;)+) => {
         /// The type of a finding. Scripts rely on these names.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-        #[allow(missing_docs, reason = "docs/preflight.md explains each one, which a test checks")]
+        #[allow(reason = "docs/preflight.md explains each one, which a test checks")]
         pub enum Code { $($($code,)+)+ }
 
         impl Code {

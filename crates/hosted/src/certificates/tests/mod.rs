@@ -1,0 +1,4 @@
+//! Planner tests of this folder.
+
+mod certificates;
+pub mod kept_cas;

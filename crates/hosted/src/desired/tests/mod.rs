@@ -1,0 +1,8 @@
+//! Planner tests of this folder.
+
+mod accepted;
+mod configuration;
+mod mistakes;
+mod restricted;
+mod tuning;
+mod unpacked;

@@ -1,0 +1,165 @@
+//! What the caches keep of Ingresses and TLSRoutes.
+
+use api::HostedControlPlaneSpec;
+use api::reasons::cluster::reconciled;
+use cluster_api::{Reason, ValidationError};
+use jiff::Timestamp;
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::attempt::Attempt;
+use crate::observed::facts::{Object, list};
+use crate::observed::names::Names;
+
+/// Users can edit routes, and each host name is compared with all others. Those in use come first.
+const MOST_HOSTS: usize = 32;
+
+/// API group, kind and plural of the routes of a Gateway.
+pub const TLS_ROUTE: (&str, &str, &str) = ("gateway.networking.k8s.io", "TLSRoute", "tlsroutes");
+
+/// What a reconcile observes about routes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Routes {
+    /// The Ingress and the TLSRoutes of the cluster, also those that it no longer needs.
+    pub objects: Vec<Object<RouteFact>>,
+    /// The `apiVersion` of TLSRoutes, if they are served.
+    pub tls_route_version: Option<String>,
+    /// What keeps the user's spec from being followed, although it has no error by itself.
+    pub blocker: Option<RouteBlocker>,
+    /// When to look whether it is gone, if that is not watched.
+    pub retry: Option<Timestamp>,
+    /// Host names that no route of this cluster may have.
+    pub forbidden: Vec<String>,
+    /// The user's spec, while the cluster keeps its address because the routes of that spec do not work yet.
+    pub next: Option<Box<HostedControlPlaneSpec>>,
+    /// The last handshake through the routes as they are now.
+    pub attempt: Option<Attempt>,
+}
+
+/// Why routes cannot be created.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RouteBlocker {
+    /// Another cluster has a host name.
+    HostTaken(ValidationError),
+    /// TLSRoutes are not served.
+    GatewayApiMissing(ValidationError),
+}
+
+impl RouteBlocker {
+    /// The reason of condition `Reconciled`, and the error.
+    pub fn explained(&self) -> (Reason, &ValidationError) {
+        match self {
+            Self::HostTaken(error) => (reconciled::HOST_TAKEN, error),
+            Self::GatewayApiMissing(error) => (reconciled::GATEWAY_API_MISSING, error),
+        }
+    }
+}
+
+/// A port of the Service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Port {
+    /// That of the API server.
+    Api,
+    /// That for the agents of konnectivity.
+    Konnectivity,
+}
+
+impl Port {
+    /// Its name in the Service.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Konnectivity => "konnectivity",
+        }
+    }
+}
+
+/// A host name in a route.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Host {
+    /// Where it leads.
+    pub port: Port,
+    /// The name.
+    pub name: String,
+}
+
+/// An Ingress or a TLSRoute.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RouteFact {
+    /// It is an Ingress, whose status says nothing about its rules.
+    pub is_ingress: bool,
+    /// Its host names.
+    pub hosts: Vec<Host>,
+    /// A Gateway has accepted it and found its Service.
+    pub accepted: bool,
+    /// That Gateway has seen its newest generation.
+    pub current: bool,
+    /// The first Gateway that refuses it, and why.
+    pub refusal: Option<String>,
+}
+
+/// Reads one of them.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
+    let spec = &object.data["spec"];
+    // The items of a list have no kind.
+    let is_ingress = spec.get("parentRefs").is_none();
+    let host = |name: &Value, to_api: bool| {
+        Some(Host {
+            port: if to_api { Port::Api } else { Port::Konnectivity },
+            name: name.as_str()?.to_owned(),
+        })
+    };
+    let of_rules = list(&spec["rules"]).filter_map(|rule| {
+        host(
+            &rule["host"],
+            rule["http"]["paths"][0]["backend"]["service"]["port"]["name"] == Port::Api.name(),
+        )
+    });
+    let cluster = object.labels().get("cluster").map_or("", String::as_str);
+    let to_api = object.name_any() == Names::new(cluster).tls_route(Port::Api.name());
+    let hosts = of_rules
+        .chain(list(&spec["hostnames"]).filter_map(|name| host(name, to_api)))
+        .take(MOST_HOSTS)
+        .collect();
+    let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
+    // A controller that has stopped leaves its answer behind.
+    let is_desired = |parent: &&Value| {
+        list(&spec["parentRefs"]).any(|desired| desired["name"] == parent["parentRef"]["name"])
+    };
+    for parent in list(&object.data["status"]["parents"]).filter(is_desired) {
+        let condition = |type_: &str, status: &str| {
+            list(&parent["conditions"]).find(|one| one["type"] == type_ && one["status"] == status)
+        };
+        if let Some(refusal) = condition("Accepted", "False").or_else(|| condition("ResolvedRefs", "False")) {
+            let [gateway, reason, message] =
+                [&parent["parentRef"]["name"], &refusal["reason"], &refusal["message"]]
+                    .map(|text| text.as_str().unwrap_or_default());
+            let details = if message.is_empty() { String::new() } else { format!(" ({message})") };
+            fact.refusal.get_or_insert(format!("Gateway {gateway}: {reason}{details}"));
+        } else if let Some(accepted) = condition("Accepted", "True") {
+            let observed = accepted["observedGeneration"].as_i64();
+            fact.accepted = true;
+            fact.current |= observed.is_none() || observed == object.metadata.generation;
+        }
+    }
+    Ok(fact)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn only_the_first_host_names_of_a_huge_route_are_kept() {
+        let object = json!({"metadata": {"name": "a"}, "spec": {"rules": vec![json!({"host": "a"}); 1000]}});
+        assert_eq!(
+            super::route(serde_json::from_value(object).unwrap()).unwrap().hosts.len(),
+            super::MOST_HOSTS
+        );
+    }
+}

@@ -1,0 +1,11 @@
+//! Where the API is reached: Services, Ingresses and Gateways.
+
+mod act;
+pub mod exposure;
+pub mod facts;
+mod observe;
+pub mod plan;
+pub mod published;
+pub mod routing;
+#[cfg(test)]
+mod tests;

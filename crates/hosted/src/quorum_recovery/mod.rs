@@ -1,0 +1,12 @@
+//! Restarts an etcd that has lost its quorum from one surviving member (H-124 to H-126).
+
+mod decide;
+mod observe;
+pub mod plan;
+pub mod resources;
+pub mod stages;
+pub mod status;
+pub mod stored;
+pub mod survivor;
+#[cfg(test)]
+mod tests;

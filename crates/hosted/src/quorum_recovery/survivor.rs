@@ -1,0 +1,122 @@
+//! From which member an etcd without a quorum can restart (H-124).
+
+use api::quorum::{MemberFinding, RecoveryOffer};
+use api::reasons::cluster::etcd_healthy;
+use cluster_api::conditions::find;
+use k0s::{digest, quorum};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use serde_json::json;
+
+use crate::etcd::facts::Answer;
+use crate::etcd::membership::Membership;
+use crate::nodes::dead::dead_node;
+use crate::observed::members_record::MembersRecord;
+use crate::observed::{Observed, go_template};
+use crate::preflight::mode;
+use crate::preflight::permits::Blocker;
+
+/// Whether fewer members are Ready than a quorum needs.
+pub fn lacks_quorum(observed: &Observed, record: &MembersRecord) -> bool {
+    let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
+    let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
+    voters.count() < quorum(record.members.len())
+}
+
+/// Whether each member is asked for the others, because neither a record nor a quorum tells who they are.
+pub fn lacks_record(observed: &Observed) -> bool {
+    !observed.etcd_pods.is_empty()
+        && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
+        && observed.etcd_record().is_none()
+        && !mode::is_down(observed)
+        && !go_template::is_in_etcd(observed)
+}
+
+/// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so
+/// the condition must have reported the loss.
+pub fn is_looked_for(observed: &Observed) -> bool {
+    find(&observed.status.conditions, etcd_healthy::TYPE)
+        .is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
+        && !observed.stops_for_quorum()
+        && observed.etcd_record().is_some_and(|record| lacks_quorum(observed, &record))
+}
+
+/// The offer, once the members have been asked. `blocker` is what the table of permits has against a recovery.
+pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {
+    let (answers, record) = (observed.recovery.quorum.answers.as_ref()?, etcd.record.as_ref()?);
+    // A learner is never used, because it may not have received the data yet.
+    let members: Vec<_> =
+        record.members.iter().map(|it| finding(observed, etcd, &it.name, answers.get(&it.name))).collect();
+    let usable: Vec<_> = members.iter().filter(|it| it.problem.is_none()).collect();
+    let answering = members.iter().filter(|it| it.revision.is_some()).count();
+    let survivor = if answers.values().any(|it| it.has_corruption_alarm) {
+        Err("etcd has the alarm CORRUPT, so the data of any member may be wrong; restore a Snapshot"
+            .to_owned())
+    } else if answers.values().any(|it| it.has_leader) {
+        Err("etcd has a leader, so it has a quorum; check why its pods are not Ready".to_owned())
+    } else if answering >= quorum(members.len()) {
+        Err(format!(
+            "{answering} members run, which is enough for a quorum; check the network between their pods"
+        ))
+    } else if etcd.is_kept {
+        Err("the etcd pods still have the template of the Go implementation, which this recovery does not \
+             support; restore a Snapshot"
+            .to_owned())
+    } else if let Some(blocker) = blocker {
+        Err(explain(observed, blocker))
+    } else {
+        // Of equal members the first, because fewer pods start beside it.
+        usable.iter().rev().max_by_key(|it| it.revision).ok_or_else(|| {
+            "no member with data answers, so there is nothing to recover from; get a member running again, \
+             or restore a Snapshot"
+                .to_owned()
+        })
+    };
+    let confirmation = survivor.as_ref().ok().map(|it| {
+        let claim = observed.etcd_claim(&it.name).map(|claim| &claim.uid);
+        digest(&json!([observed.metadata.uid, record.cluster, claim, it.revision]))[..10].to_owned()
+    });
+    let (survivor, refusal) = (survivor.as_ref().ok().map(|it| it.name.clone()), survivor.err());
+    Some(RecoveryOffer { members, survivor, confirmation, refusal })
+}
+
+fn finding(observed: &Observed, etcd: &Membership, name: &str, answer: Option<&Answer>) -> MemberFinding {
+    let pod = observed.etcd_pods.iter().find(|pod| pod.name == name);
+    let problem = match answer {
+        Some(_) if etcd.has_durable_data(name) => None,
+        Some(_) => Some("its PVC has been deleted or replaced".to_owned()),
+        None if !etcd.has_durable_data(name) => Some("its volume is lost".to_owned()),
+        None => {
+            let cause = pod.map_or(Some("it has no pod"), |pod| pod.fact.cause());
+            let cause = cause.map_or_default(|it| format!(" ({it})"));
+            Some(format!("it does not answer{cause}, and its volume may have newer data"))
+        }
+    };
+    MemberFinding {
+        name: name.to_owned(),
+        revision: answer.map(|it| it.revision),
+        ready_until: answer.and(pod).and_then(|pod| pod.fact.unready_since).map(Time),
+        problem,
+    }
+}
+
+fn explain(observed: &Observed, blocker: Blocker) -> String {
+    match (blocker, dead_node(observed)) {
+        (Blocker::PodOnDeadNode, Some(node)) => {
+            format!(
+                "pods may still run on node {node}, which is down; start the node again, or power it off \
+                 and delete the Node"
+            )
+        }
+        (Blocker::AnyPvcDeleted, _) => {
+            "a recovery stops all pods, and the deleted PVCs would end with their pods and lose their data; \
+             follow the message of the condition Resilient"
+                .to_owned()
+        }
+        (Blocker::CertificatesUnusable, _) => {
+            "the certificates are unusable, so no pod could start again; follow the message of the \
+             condition CertificatesAvailable"
+                .to_owned()
+        }
+        _ => "a hibernation or a restore is stopping the cluster; end that first".to_owned(),
+    }
+}

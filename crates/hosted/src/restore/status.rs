@@ -1,0 +1,196 @@
+//! What the conditions say about restores, moves and new CAs.
+
+use api::backup::REINITIALIZE;
+use api::reasons::cluster::{
+    available, certificates_available, control_plane_functional as functional, etcd_healthy, ready_to_move,
+    reconciled, restoring as reasons,
+};
+use api::restore::RestoreStatus;
+use reconcile::Condition;
+
+use super::{moving, request};
+use crate::certificates::new_cas;
+use crate::hibernation;
+use crate::observed::Observed;
+use crate::observed::data_record::DataPhase;
+use crate::observed::facts::pod_problem;
+use crate::situation::Situation;
+
+/// Adds to the other conditions, and returns `status.restore`.
+pub(crate) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<RestoreStatus> {
+    let Situation { observed, desired, certificates, .. } = situation;
+    let mut offered = RestoreStatus::default();
+    let restoring = restoring(situation, &mut offered);
+    let status = restoring.as_ref().map(|_| RestoreStatus {
+        observed_generation: observed.generation,
+        awaited_deletions: situation.recovery.in_the_way.clone(),
+        // The last valid spec may name another Snapshot than the user means.
+        ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
+    });
+    let cause =
+        restoring.as_ref().filter(|_| request::keeps_down(observed) && !hibernation::is_desired(observed));
+    for condition in conditions.iter_mut() {
+        if is_being_separated(observed) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
+            *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
+        }
+        let is_lost =
+            [reconciled::DATA_MISSING, etcd_healthy::QUORUM_LOST].iter().any(|it| condition.reason == *it);
+        if let Some(cause) = cause.filter(|_| condition.reason == functional::HIBERNATED) {
+            functional::RESTORING.name.clone_into(&mut condition.reason);
+            if [available::TYPE, functional::TYPE].contains(&condition.type_) {
+                condition.message.clone_from(&cause.message);
+            }
+        } else if cause.is_some() && condition.reason == certificates_available::CREATING {
+            "the CAs come with the restore".clone_into(&mut condition.message);
+        } else if let Some(newest) = observed.recovery.newest.as_ref().filter(|_| is_lost) {
+            let how = match request::database(observed) {
+                Ok(_) => format!(
+                    "kubectl k0smotron restore {} -n {} --from {newest}",
+                    observed.metadata.name, observed.metadata.namespace
+                ),
+                Err(_) => "restore it into a new cluster with a PVC".to_owned(),
+            };
+            let (cause, snapshot) = (&condition.message, format!("the newest Snapshot is {newest} ({how})"));
+            // A surviving member has newer data than any Snapshot, so its remedy comes first.
+            condition.message = if condition.reason == etcd_healthy::QUORUM_LOST {
+                format!("{cause}; {snapshot}")
+            } else {
+                format!("{snapshot}; {cause}")
+            };
+        } else if condition.type_ == certificates_available::TYPE
+            && let Some(offer) = new_cas::offer(observed, desired, certificates)
+        {
+            let separator = if condition.message.is_empty() { "" } else { "; " };
+            condition.message = format!("{}{separator}{offer}", condition.message);
+        }
+    }
+    conditions.extend(
+        [restoring, movable(situation), observed.recovery.backup_ready.clone()].into_iter().flatten(),
+    );
+    status
+}
+
+const SEPARATING: &str = "removing the original's Nodes, tokens and personal access from the copy";
+
+fn is_being_separated(observed: &Observed) -> bool {
+    observed.ready() > 0 && observed.data_record().is_some_and(|it| it.copied_at.is_some())
+}
+
+/// `offered` gets the confirmations that the message offers.
+fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<Condition> {
+    let Situation { observed, recovery, .. } = situation;
+    let (phase, asked) = (observed.data_phase(), observed.spec.snapshot_to_restore());
+    let restored = observed.data_record().and_then(|record| record.restored.as_deref());
+    let moved_with =
+        observed.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&observed.metadata));
+    // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
+    let passed_over = observed.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
+    let newer = passed_over.map_or_default(|it| format!("{it}; "));
+    let keys = if observed.spec.own_encryption_flag()
+        && observed.data_record().is_none_or(|it| it.restored.as_deref() != asked)
+    {
+        "your encryption-provider-config must have the keys from the time of the Snapshot, or no API server starts; "
+    } else {
+        ""
+    };
+    let condition = |status: bool, reason, message: String| {
+        Some(Condition::new(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
+    };
+    let mut how = |snapshot| {
+        let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
+        let plain = request::confirmation(observed, snapshot);
+        if !(request::is_for_new_cluster(observed) && observed.recovery.has_twin)
+            || request::is_copy(observed, snapshot)
+        {
+            return set(offered.confirmation.insert(plain));
+        }
+        format!(
+            "{} for a copy with new CAs and without the original's Nodes and tokens. To replace the original instead, \
+             with its CAs, workers and kubeconfigs, give the annotation the value {}",
+            set(offered.confirmation.insert(request::confirmation_of_copy(observed, snapshot))),
+            offered.confirmation_to_keep_identity.insert(plain)
+        )
+    };
+    if let (Some(snapshot), Err(why)) = (asked, request::database(observed)) {
+        return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
+    }
+    let target = request::target(observed);
+    let progress = match (target, phase) {
+        (Some(_), _) | (_, DataPhase::Replacing) => recovery
+            .progress
+            .clone()
+            .or_else(|| Some((reasons::CHECKING, format!("Snapshot {} is about to be restored", target?)))),
+        (None, _) if is_being_separated(observed) => Some((reasons::STARTING, SEPARATING.to_owned())),
+        (None, DataPhase::Starting) if !hibernation::is_desired(observed) => {
+            let problem = pod_problem(&observed.etcd_pods).or_else(|| pod_problem(&observed.pods));
+            Some((
+                reasons::STARTING,
+                problem.unwrap_or_else(|| "the pods start with the restored data".to_owned()),
+            ))
+        }
+        _ => None,
+    };
+    if let Some((reason, mut message)) = progress {
+        // The way out of a restore that cannot succeed.
+        if let Some(other) = asked.filter(|_| asked != target && asked != restored) {
+            message = format!("{message}; to restore Snapshot {other} instead, {}", how(other));
+        }
+        let waits = [reasons::REFUSED, reasons::WAITING_FOR_SNAPSHOT].contains(&reason)
+            && phase != DataPhase::Replacing;
+        return condition(!waits, reason, message);
+    }
+    let snapshot = asked?;
+    let (reason, message) = if hibernation::is_desired(observed)
+        && (asked != restored || request::confirmed(observed).is_some())
+    {
+        let message = format!(
+            "Snapshot {snapshot} cannot be restored during a hibernation; set spec.hibernate to false"
+        );
+        (reasons::REFUSED, message)
+    } else if let Some(last) = moved_with {
+        let warning = other_endpoint(situation, last).unwrap_or_default();
+        let message = format!(
+            "the data has moved here in Snapshot {last}; {warning}spec.restore was carried out before that, and can be \
+             removed; to go back to Snapshot {snapshot}, {}",
+            how(snapshot)
+        );
+        (reasons::RESTORED, message)
+    } else if asked == restored {
+        let warning = other_endpoint(situation, snapshot).unwrap_or_default();
+        (
+            reasons::RESTORED,
+            format!("Snapshot {snapshot} was restored; {warning}to restore it again, {}", how(snapshot)),
+        )
+    } else {
+        let risk = if request::is_for_new_cluster(observed) {
+            "belongs to a cluster that still exists, and controllers in the restored cluster would act on the \
+             same cloud resources"
+        } else {
+            "would replace all data of this cluster"
+        };
+        (reasons::CONFIRMATION_NEEDED, format!("Snapshot {snapshot} {risk}; to confirm, {}", how(snapshot)))
+    };
+    condition(false, reason, message)
+}
+
+fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
+    if request::is_copy(situation.observed, snapshot) {
+        return Some("this copy has its own CAs, and none of the original's workers; ".to_owned());
+    }
+    let (then, now) =
+        (situation.observed.stored(snapshot)?.endpoint.as_ref()?, situation.endpoint()?.host_and_port());
+    (*then != now).then(|| format!("its workers and kubeconfigs use {then}, but the API is at {now}; "))
+}
+
+fn movable(Situation { observed, recovery, .. }: &Situation<'_>) -> Option<Condition> {
+    observed.recovery.unmovable.as_ref()?;
+    let Some((reason, message)) = moving::blocker(observed, observed.data_record()?) else {
+        let message = format!(
+            "Snapshot {} has all data; clusterctl move --to-directory makes a copy, so never wake both",
+            observed.saved_as()?
+        );
+        return Some(Condition::new(ready_to_move::TYPE, true, ready_to_move::READY_TO_MOVE, message));
+    };
+    let progress = recovery.progress.clone().filter(|_| reason == ready_to_move::TAKING_FINAL_SNAPSHOT);
+    Some(Condition::new(ready_to_move::TYPE, false, reason, progress.map_or(message, |(_, text)| text)))
+}

@@ -1,0 +1,4 @@
+//! The templates and restarts that follow from an observation.
+
+mod pods;
+mod templates;

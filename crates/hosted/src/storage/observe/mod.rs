@@ -1,0 +1,6 @@
+//! The reads about volumes and databases.
+
+mod database;
+mod expansion;
+mod replaced;
+mod sqlite;
