@@ -87,7 +87,7 @@ pub(crate) async fn act(
         }
         Action::StartJob(job) => actor.start_job(job).await,
         Action::RemoveJob(name, uid) => {
-            snapshot_access::remove_job(hosted.context.client(), reconcile, name, uid).await
+            snapshot_client::remove_job(hosted.context.client(), reconcile, name, uid).await
         }
         Action::RestoreKeys(snapshot) => actor.restore_keys(snapshot).await,
         Action::RevokeOldTokens => actor.revoke_old_tokens().await,

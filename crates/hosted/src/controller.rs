@@ -41,7 +41,7 @@ pub async fn run(context: Context, options: Options) {
     let (references, changed_references) = References::new(&context);
     let (kubeconfigs, changed_kubeconfigs) = References::new(&context);
     let (snapshots, triggers) =
-        snapshot_access::Snapshots::for_control_planes(&context, &primary, Triggers::new());
+        snapshot_client::Snapshots::for_control_planes(&context, &primary, Triggers::new());
     let (wake_for_health, changed_health) = mpsc::unbounded_channel();
     let management = Arc::new(Management {
         monitors: health::Monitors::new(&context, &workloads, wake_for_health),

@@ -35,7 +35,7 @@ use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
     Reconcile, Referred, Triggers,
 };
-use snapshot_access::Snapshots;
+use snapshot_client::Snapshots;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::keys::Keys;
 use workload::{ConfigPushes, WorkloadClusters};

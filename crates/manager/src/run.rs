@@ -4,12 +4,12 @@ use std::process;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use backup::Backups;
 use k0smotron_control_plane::time_to_live;
 use kube::Config;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use prometheus_client::metrics::gauge::Gauge;
 use reconcile::{Context, Election, Fence, LeaseOptions, Metrics, Ready, Scope};
+use snapshot_controller::Backups;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -71,7 +71,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let fence = Fence::default();
     flags.proxy.apply()?;
     if let Some(sts) = flags.sts.sts()? {
-        snapshot_access::use_sts(sts);
+        snapshot_client::use_sts(sts);
     }
     let config = crate::connection::config(flags.kubeconfig.as_deref())?;
     let client = reconcile::client(config.clone(), &metrics, &fence)?;
@@ -223,7 +223,10 @@ fn start_backups(context: &Context, flags: &Flags, workloads: &WorkloadClusters)
     context.set_job_pull_secrets(&flags.snapshot_pull_secrets);
     let etcd_image = etcd_image(flags);
     let concurrency = usize::from(flags.snapshot_concurrency);
-    Backups::start(context, backup::Options { workloads: workloads.clone(), etcd_image, concurrency })
+    Backups::start(
+        context,
+        snapshot_controller::Options { workloads: workloads.clone(), etcd_image, concurrency },
+    )
 }
 
 /// Returns the number of started controllers.

@@ -5,7 +5,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use reconcile::connection::Proxies;
-use snapshot_access::Sts;
+use snapshot_client::Sts;
 
 /// The security token service.
 #[derive(Clone, Debug, Args)]

@@ -11,7 +11,7 @@ use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::{Api, ApiResource, DynamicObject};
 use reconcile::{Cache, Change, Context, Entry, Key, ObjectId, OptionalKind, Served, Triggered, Triggers};
-use snapshot_access::Snapshots;
+use snapshot_client::Snapshots;
 use tokio::sync::mpsc::UnboundedSender;
 use workload::{HostingAccess, References};
 

@@ -30,7 +30,7 @@ pub(crate) struct Management {
     pub clusters: Cache<HostedCluster>,
     pub secrets: Cache<SecretFact>,
     pub requests: Cache<JoinTokenRequest>,
-    pub snapshots: snapshot_access::Snapshots,
+    pub snapshots: snapshot_client::Snapshots,
     pub workloads: WorkloadClusters,
     pub references: References,
     pub rewrites: encryption::Rewrites,

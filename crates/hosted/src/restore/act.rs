@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use kube::ResourceExt as _;
 use pki::KeyKind;
 use serde_json::json;
-use snapshot_access::Opened;
+use snapshot_client::Opened;
 use snapshot_jobs::{Request, Work};
 use workload::{Reach, keys};
 
@@ -64,9 +64,9 @@ impl Actor<'_> {
         let left =
             hosted.read_secret(&metadata.namespace, &job.name).await?.and_then(|it| it.creation_timestamp());
         if left.is_some_and(|created| observed.now.duration_since(created.0) < FRESH) {
-            return snapshot_access::create_job(reconcile, objects).await;
+            return snapshot_client::create_job(reconcile, objects).await;
         }
-        snapshot_access::start_job(reconcile, objects).await
+        snapshot_client::start_job(reconcile, objects).await
     }
 
     pub(crate) async fn restore_keys(&self, snapshot: &str) -> anyhow::Result<bool> {

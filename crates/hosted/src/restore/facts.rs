@@ -40,7 +40,7 @@ pub struct RecoveryFacts {
     /// Its Cluster of Cluster API is paused, although the cache does not show that yet.
     pub is_paused: bool,
     /// What `spec.backup.before` depends on. It is read during a deletion too.
-    pub before: snapshot_access::before::Facts,
+    pub before: snapshot_client::before::Facts,
     /// The condition `BackupReady`.
     pub backup_ready: Option<Condition>,
     /// What is known of an etcd without a quorum. That needs no `spec.backup`.

@@ -59,7 +59,7 @@ pub(crate) fn step(
         }
         DataStep::TakeFinal(name) => {
             let request =
-                snapshot_access::request(&metadata.namespace, name, &metadata.name, api::snapshot::FINAL);
+                snapshot_client::request(&metadata.namespace, name, &metadata.name, api::snapshot::FINAL);
             plan.effects.push(Effect::create(request));
         }
         DataStep::DeleteClaims => {

@@ -9,7 +9,7 @@ use api::reasons::cluster::control_plane_up_to_date as up_to_date;
 use api::snapshot::Database;
 use cluster_api::Reason;
 use jiff::SignedDuration;
-use snapshot_access::before::{Gate, Occasion, RECENT, Wait};
+use snapshot_client::before::{Gate, Occasion, RECENT, Wait};
 
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;

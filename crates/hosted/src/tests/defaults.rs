@@ -4,7 +4,7 @@ use api::reasons::cluster::{control_plane_up_to_date as up_to_date, reconciled, 
 use api::records::DATA_VOLUME;
 use hosted_storage::{Credentials, Source};
 use serde_json::{Value, json};
-use snapshot_access::before::Occasion;
+use snapshot_client::before::Occasion;
 
 use super::world::{self, after, applied, effects, exposed, named, running, with_keys, with_spec};
 use crate::nodes::local_volumes;

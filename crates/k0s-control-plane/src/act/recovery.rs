@@ -16,7 +16,7 @@ use kube::api::{ApiResource, DynamicObject};
 use membership::Members;
 use reconcile::{Key, ObjectId, Reconcile};
 use serde_json::json;
-use snapshot_access::{JobState, Opened, remove_job, start_job};
+use snapshot_client::{JobState, Opened, remove_job, start_job};
 use snapshot_format::{Method, copy_path};
 use snapshot_jobs::{Placement, Request, Work};
 use workload::WorkloadCluster;

@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use reconcile::Condition;
 use serde::{Deserialize, Serialize};
-use snapshot_access::JobState;
+use snapshot_client::JobState;
 use snapshot_jobs::job_name;
 
 use super::Observed;

@@ -10,7 +10,7 @@ use k0s::Version;
 use kube::ResourceExt as _;
 use reconcile::{Effect, Event};
 use serde_json::json;
-use snapshot_access::before::{Gate, Occasion, RECENT, Wait};
+use snapshot_client::before::{Gate, Occasion, RECENT, Wait};
 
 use crate::model::patch::record;
 use crate::model::recovery::Phase;

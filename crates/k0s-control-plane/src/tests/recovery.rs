@@ -5,7 +5,7 @@ use api::records::CLUSTER_ID;
 use api::records::founder::RESTORES_FROM;
 use api::snapshot::{Database, Stored};
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
-use snapshot_access::JobState;
+use snapshot_client::JobState;
 use snapshot_format::{Cause, Failure, Report};
 use snapshot_jobs::Outcome;
 use workload::keys::{self, Purpose};

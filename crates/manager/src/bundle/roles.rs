@@ -206,7 +206,7 @@ fn for_policy(bundle: Bundle) -> Vec<Value> {
 fn for_web_identity(bundle: Bundle) -> Vec<Value> {
     const RULES: [Rule; 2] =
         [("", &["serviceaccounts"], &["get", "patch"]), ("", &["serviceaccounts/token"], CREATE)];
-    let names = [snapshot_access::SERVICE_ACCOUNT.to_owned()];
+    let names = [snapshot_client::SERVICE_ACCOUNT.to_owned()];
     RULES.iter().filter(|_| bundle.runs().hosted()).map(|rule| named(rule, &names)).collect()
 }
 

@@ -166,8 +166,12 @@ fn newer(bed: &Bed) -> (Context, WorkloadClusters) {
     context.set_features([FEATURES, &[FUTURE]].concat().leak());
     context.watch_clusters();
     let workloads = WorkloadClusters::new(&context, false);
-    let options = backup::Options { workloads: workloads.clone(), etcd_image: "etcd".into(), concurrency: 2 };
-    backup::Backups::start(&context, options).add_machines(&context);
+    let options = snapshot_controller::Options {
+        workloads: workloads.clone(),
+        etcd_image: "etcd".into(),
+        concurrency: 2,
+    };
+    snapshot_controller::Backups::start(&context, options).add_machines(&context);
     (context, workloads)
 }
 

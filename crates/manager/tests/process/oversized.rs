@@ -75,7 +75,7 @@ async fn stranger_learns_nothing(bed: &Bed, port: u16) -> Result<()> {
     let without_snapshots = send_review().await?;
     assert_eq!(without_snapshots.status, 200, "{}", without_snapshots.body);
 
-    let stored = Path::new("../snapshot/tests/buckets/format-1/5146e430/etcd.yaml");
+    let stored = Path::new("../snapshot/agent/tests/buckets/format-1/5146e430/etcd.yaml");
     for (name, day) in [("nightly", 1), ("before-merger", 2)] {
         let mut snapshot = testbed::yaml::read(stored)?.remove(0);
         snapshot["metadata"] = json!({"name": name, "namespace": TENANT});

@@ -17,7 +17,7 @@ use crate::control_plane::apply;
 /// Much longer than any answer takes on a busy machine.
 const TIMEOUT: Duration = Duration::from_mins(2);
 const HOSTS: usize = 150;
-const IDENTITY: &str = include_str!("../../../../crates/snapshot/tests/buckets/format-1/identity.txt");
+const IDENTITY: &str = include_str!("../../../../crates/snapshot/agent/tests/buckets/format-1/identity.txt");
 
 /// It has a namespace with the hosted clusters [`Self::CLUSTERS`], which the caller creates.
 pub struct Tenant {

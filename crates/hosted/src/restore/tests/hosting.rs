@@ -31,7 +31,7 @@ fn s12_a_snapshot_is_requested_in_the_management_cluster_and_the_record_of_the_d
     world.observed.config_maps.retain(|map| map.fact.data.is_none());
     let record = plan(&world.observed()).independent.pop().unwrap();
     world.observed.hosting = Hosting::Reached;
-    let request = Effect::create(snapshot_access::request("ns", "last", "one", FINAL));
+    let request = Effect::create(snapshot_client::request("ns", "last", "one", FINAL));
     assert_eq!([request, record].map(|it| stays_in_management_cluster(&world.observed, &it)), [true, false]);
 }
 

@@ -7,7 +7,7 @@ use api::{HostedCluster, Snapshot};
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 use pki::Keyring;
-use snapshot_access::ControlPlane as _;
+use snapshot_client::ControlPlane as _;
 use snapshot_format::{Cause, Failure, Report};
 use snapshot_jobs::Outcome;
 

@@ -22,7 +22,7 @@ use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt as _;
-use snapshot_access::JobState;
+use snapshot_client::JobState;
 use snapshot_format::{Cause, Failure, Report};
 use snapshot_jobs::{Outcome, Source};
 use workload::Reach;

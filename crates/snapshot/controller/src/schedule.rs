@@ -10,7 +10,7 @@ use api::{HostedCluster, K0sControlPlane, Schedule, Snapshot};
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use reconcile::{Cache, Context, Controller, Effect, FieldManager, Plan, Reconcile, Requeue, Triggers};
-use snapshot_access::{ControlPlane, Snapshots};
+use snapshot_client::{ControlPlane, Snapshots};
 
 use crate::holds::{self, Holds};
 use crate::indexes;
@@ -115,7 +115,7 @@ pub fn plan(observed: &Observed) -> Plan<()> {
         Some(_) => {
             let name = format!("{cluster}-{}", now.strftime("%Y%m%d-%H%M"));
             let trigger = if regular(observed) > Some(*now) { SETTINGS } else { SCHEDULED };
-            let effects = vec![Effect::create(snapshot_access::request(namespace, &name, cluster, trigger))];
+            let effects = vec![Effect::create(snapshot_client::request(namespace, &name, cluster, trigger))];
             // If the name is taken, the next minute has another one. That also limits what an outdated cache can create.
             let requeue = Requeue::In(std::time::Duration::from_secs(20));
             Plan { effects, requeue, ..Plan::nothing("CreateSnapshot", format!("Creating Snapshot {name}")) }
@@ -146,11 +146,11 @@ impl<K: Scheduled> Controller for Scheduler<K> {
     async fn observe(&self, reconcile: &Reconcile<K>) -> anyhow::Result<Self::Observed> {
         let subject = Subject::of(&*reconcile.object);
         let all = if subject.backup.is_some() {
-            reconcile.find_here(&self.snapshots, snapshot_access::by_cluster, &[&subject.cluster]).await?
+            reconcile.find_here(&self.snapshots, snapshot_client::by_cluster, &[&subject.cluster]).await?
         } else {
             Vec::new()
         };
-        let snapshots = snapshot_access::of_cluster(&all, &subject.cluster);
+        let snapshots = snapshot_client::of_cluster(&all, &subject.cluster);
         let is_busy = snapshots.iter().any(Snapshot::is_pending);
         let holds = holds::observe(&self.context, &self.access, &self.held, is_busy, reconcile).await?;
         Ok((Observed { subject, snapshots, now: reconcile.now }, holds))

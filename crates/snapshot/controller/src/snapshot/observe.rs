@@ -16,7 +16,7 @@ use kube::core::NamespaceResourceScope;
 use kube::{Api, Resource};
 use reconcile::{Context, Reconcile, without_slot};
 use serde::de::DeserializeOwned;
-use snapshot_access::{ControlPlane, JobState};
+use snapshot_client::{ControlPlane, JobState};
 use snapshot_jobs::Outcome;
 use workload::{HostingPlace, Reach};
 
@@ -97,7 +97,7 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
         is_filtered: taker.context.scope().watch_filter.is_some(),
         subject: hosted.map(Subject::of).or_else(|| on_machines.map(Subject::of)),
         neighbours,
-        siblings: snapshot_access::of_cluster(&siblings, cluster),
+        siblings: snapshot_client::of_cluster(&siblings, cluster),
         record: record.map(|it| (it.fact.clone(), it.uid().to_owned())),
         ..Observed::default()
     };

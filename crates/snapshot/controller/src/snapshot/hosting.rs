@@ -7,7 +7,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::{Api, Resource as _, ResourceExt as _};
 use reconcile::{Key, Reconcile};
-use snapshot_access::{ControlPlane as _, remove_task, start_job};
+use snapshot_client::{ControlPlane as _, remove_task, start_job};
 use snapshot_jobs::Objects;
 use workload::HostingPlace;
 

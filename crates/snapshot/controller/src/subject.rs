@@ -12,7 +12,7 @@ use cluster_api::conditions::{AVAILABLE, PAUSED, find, is_true};
 use cluster_api::reason::INVALID_SPEC;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
-use snapshot_access::{ControlPlane, is_ready};
+use snapshot_client::{ControlPlane, is_ready};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Subject {

@@ -1,7 +1,7 @@
 use api::snapshot::Stored;
 use encryption::{Change, Start};
 use pki::Keyring;
-use snapshot_access::{seal, unseal};
+use snapshot_client::{seal, unseal};
 use snapshot_format::{FileKey, Hidden, Identities, Keys};
 
 use super::*;

@@ -15,7 +15,7 @@ use kube::{Resource as _, ResourceExt as _};
 use pki::Keyring;
 use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value, without_slot};
 use serde_json::{Value, json};
-use snapshot_access::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
+use snapshot_client::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
 use snapshot_jobs::{Objects, Request, Source, Work};
 use workload::KUBE_SYSTEM;

@@ -4,7 +4,7 @@ use api::Snapshot;
 use api::backup::Backup;
 use api::snapshot::{BEFORE, BEFORE_DELETION, FINAL, KEEP, SCHEDULED, SETTINGS, Stored};
 use kube::ResourceExt as _;
-use snapshot_access::is_ready;
+use snapshot_client::is_ready;
 
 use crate::subject::{State, Subject};
 

@@ -14,7 +14,7 @@ use api::{HostedCluster, Snapshot};
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use serde_json::{Value, from_value, json};
-use snapshot_access::JobState;
+use snapshot_client::JobState;
 use snapshot_jobs::Outcome;
 
 use crate::snapshot::observe::Observed;

@@ -11,8 +11,8 @@ use api::backup::{Before, SNAPSHOT_BEFORE_DELETION};
 use kube::{Api, ResourceExt as _};
 use reconcile::{Cache, Context, Effect, Guard, ObjectId, Plan, Reconcile, Requeue, part_of};
 use serde_json::json;
-use snapshot_access::before::{Facts, Gate};
-use snapshot_access::{ControlPlane, Snapshots};
+use snapshot_client::before::{Facts, Gate};
+use snapshot_client::{ControlPlane, Snapshots};
 
 use crate::release::{Held, HeldAccount, HeldSecret};
 use crate::schedule::Scheduled;

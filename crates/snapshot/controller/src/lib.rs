@@ -21,7 +21,7 @@ use std::sync::{Arc, OnceLock};
 
 use api::{HostedCluster, K0sControlPlane, Snapshot};
 use reconcile::{Cache, Context, Triggered, Triggers};
-use snapshot_access::{ControlPlane, Snapshots};
+use snapshot_client::{ControlPlane, Snapshots};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::WorkloadClusters;
 

@@ -73,7 +73,7 @@ pub async fn run(
 
 /// The Snapshots of a cluster.
 pub fn keys_of(all: &Cache<Snapshot>, namespace: &str, cluster: &str) -> Vec<Key> {
-    all.find_in(namespace, snapshot_access::by_cluster, &[cluster]).iter().map(|it| it.key()).collect()
+    all.find_in(namespace, snapshot_client::by_cluster, &[cluster]).iter().map(|it| it.key()).collect()
 }
 
 impl Controller for Taker {

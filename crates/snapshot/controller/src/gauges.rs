@@ -7,7 +7,7 @@ use api::reasons::snapshot::backup_ready;
 use cluster_api::conditions::find;
 use jiff::Timestamp;
 use reconcile::{Cache, Gauge, Metrics};
-use snapshot_access::ControlPlane;
+use snapshot_client::ControlPlane;
 
 use crate::subject::Subject;
 

@@ -2,7 +2,7 @@
 
 use api::reasons::cluster::restoring;
 use reconcile::Entry;
-use snapshot_access::ControlPlane;
+use snapshot_client::ControlPlane;
 
 /// The term for control planes that restore a Snapshot or name one. No cluster can have this name.
 pub const RESTORING: &str = "/restoring";

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use reconcile::{Effect, Requeue};
-use snapshot_access::{backup_ready, request};
+use snapshot_client::{backup_ready, request};
 
 use super::*;
 use crate::gauges;

@@ -65,7 +65,7 @@ fn a_failure_has_a_valid_reason_whatever_its_annotation_says() {
 
 #[test]
 fn the_manifests_and_keys_that_5146e430_stored_open_whole() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../snapshot/tests/buckets/format-1/5146e430");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../agent/tests/buckets/format-1/5146e430");
     let read = |name: &str| std::fs::read_to_string(format!("{folder}/{name}")).unwrap();
     let identities = snapshot_format::Identities::parse(read("identity.txt").as_bytes()).unwrap();
     for manifest in ["etcd.yaml", "sqlite.yaml"].map(read) {
@@ -83,12 +83,12 @@ fn the_manifests_and_keys_that_5146e430_stored_open_whole() {
 
 #[test]
 fn a_stored_manifest_of_format_2_opens_with_its_keyring() {
-    let identity = include_bytes!("../../../snapshot/tests/buckets/format-2/identity.txt");
+    let identity = include_bytes!("../../../agent/tests/buckets/format-2/identity.txt");
     let identities = snapshot_format::Identities::parse(identity).unwrap();
-    let manifest = include_str!("../../../snapshot/tests/buckets/format-2/etcd.yaml");
+    let manifest = include_str!("../../../agent/tests/buckets/format-2/etcd.yaml");
     let snapshot: Snapshot = serde_saphyr::from_str(manifest).unwrap();
-    assert!(snapshot_access::is_ready(&snapshot));
-    let (keys, ring) = snapshot_access::unseal(&identities, "etcd", &snapshot.spec.stored.unwrap()).unwrap();
+    assert!(snapshot_client::is_ready(&snapshot));
+    let (keys, ring) = snapshot_client::unseal(&identities, "etcd", &snapshot.spec.stored.unwrap()).unwrap();
     assert_eq!(keys.cluster["sa"].private.expose(), "private sa\n");
     let fact = ring.unwrap().fact().clone();
     assert_eq!(fact.names, ["72cd6e8422c4", "75877bb41d39"]);

@@ -64,7 +64,7 @@ impl Held for HeldAccount {
     const INDEX: usize = 1;
 
     fn names(_: &Backup) -> Vec<&str> {
-        vec![snapshot_access::SERVICE_ACCOUNT]
+        vec![snapshot_client::SERVICE_ACCOUNT]
     }
 }
 
