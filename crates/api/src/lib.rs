@@ -11,54 +11,37 @@
 #![deny(missing_docs)]
 
 pub mod admission;
-pub mod auxiliary_pod;
-pub mod backup;
+mod bootstrap;
 mod cel;
+mod common;
 pub mod control_plane;
-pub mod controller_config;
 pub mod conversion;
 pub mod crd;
-mod decode;
 pub mod defaults;
-mod duration;
-pub mod first_answer;
-mod free_form;
-pub mod health;
-pub mod hosted;
-mod image;
-pub mod join_token_request;
+mod helpers;
+mod infrastructure;
+mod k0smotron;
 pub mod kinds;
 pub mod kstatus;
-pub mod legacy_jinja;
-pub mod pooled_remote_machine;
-pub mod quantity;
-pub mod quorum;
 pub mod reasons;
-pub mod records;
-pub mod remote_cluster;
-pub mod remote_machine;
-pub mod restore;
-mod schedule;
 mod schema;
-pub mod security;
-mod sensitive;
-pub mod shared;
-mod size;
-mod size_rule;
-pub mod snapshot;
-pub mod time_to_live;
 mod validation;
-pub mod worker_config;
+
+use helpers::{decode, duration, free_form, image, schedule, sensitive, size, size_rule};
+
+pub use bootstrap::{controller_config, legacy_jinja, worker_config};
+pub use common::{backup, health, records, restore, security, shared, time_to_live};
+pub use helpers::{auxiliary_pod, quantity};
+pub use infrastructure::{first_answer, pooled_remote_machine, remote_cluster, remote_machine};
+pub use k0smotron::{hosted, join_token_request, quorum, snapshot};
 
 pub use control_plane::{
     K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplate,
+    K0smotronControlPlane, K0smotronControlPlaneTemplate,
 };
 pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 pub use free_form::FreeForm;
-pub use hosted::{
-    HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,
-    K0smotronControlPlaneTemplate,
-};
+pub use hosted::{HostedCluster, HostedClusterStatus, HostedControlPlaneSpec};
 pub use image::Image;
 pub use join_token_request::{JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineStatus};

@@ -1,8 +1,10 @@
 //! K0sControlPlane: a control plane whose controllers are Machines.
 
+mod hosted;
 mod machines;
 mod template;
 
+pub use hosted::*;
 pub use machines::*;
 pub use template::*;
 

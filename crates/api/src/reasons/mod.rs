@@ -1,4 +1,4 @@
-//! What conditions and events can say: one file for each kind, with the types of its conditions and all reasons.
+//! What conditions and events can say: one module for each kind, with the types of its conditions and all reasons.
 //!
 //! Controllers use the constants, for example [`cluster::etcd_healthy::QUORUM_LOST`]. [`ALL`] contains the same for
 //! programs that explain a reason to users.
@@ -27,10 +27,9 @@ pub struct ConditionType {
     pub reasons: &'static [Reason],
 }
 
-/// Declares everything that one kind can say: a module for each type of condition, with its name in `TYPE` and a
-/// constant for each reason, the module `events`, and `KIND` with all of it for [`ALL`].
-macro_rules! reasons {
-    (@constants $(
+/// Declares a constant for each reason, and `ALL`.
+macro_rules! constants {
+    ($(
         $constant:ident $name:literal { meaning: $meaning:literal, next: $next:literal, remedy: $remedy:literal, }
     )*) => {
         $(
@@ -41,6 +40,24 @@ macro_rules! reasons {
         /// All of these reasons.
         pub const ALL: &[cluster_api::Reason] = &[$($constant),*];
     };
+}
+
+/// Declares one type of condition: its name in `TYPE`, and its reasons.
+macro_rules! condition {
+    ($type:literal tells: $tells:literal, $($reasons:tt)*) => {
+        /// The type of this condition.
+        pub const TYPE: &str = $type;
+
+        constants! { $($reasons)* }
+
+        pub(super) const CONDITION: crate::reasons::ConditionType =
+            crate::reasons::ConditionType { name: TYPE, tells: $tells, reasons: ALL };
+    };
+}
+
+/// Declares all that a kind with few reasons can say: a module for each type of condition, the module `events`, and `KIND`
+/// for [`ALL`].
+macro_rules! reasons {
     (
         $kind:literal
         $(condition $module:ident $type:literal { tells: $tells:literal, $($reasons:tt)* })*
@@ -49,25 +66,17 @@ macro_rules! reasons {
         $(
             #[doc = $tells]
             pub mod $module {
-                /// The type of this condition.
-                pub const TYPE: &str = $type;
-
-                reasons! { @constants $($reasons)* }
+                condition! { $type tells: $tells, $($reasons)* }
             }
         )*
 
         /// Events that do not repeat a condition.
         pub mod events {
-            reasons! { @constants $($events)* }
+            constants! { $($events)* }
         }
 
-        pub(super) const KIND: super::KindReasons = super::KindReasons {
-            kind: $kind,
-            conditions: &[$(
-                super::ConditionType { name: $module::TYPE, tells: $tells, reasons: $module::ALL }
-            ),*],
-            events: events::ALL,
-        };
+        pub(super) const KIND: super::KindReasons =
+            super::KindReasons { kind: $kind, conditions: &[$($module::CONDITION),*], events: events::ALL };
     };
 }
 

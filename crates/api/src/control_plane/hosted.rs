@@ -1,34 +1,10 @@
-//! Hosted control planes, which run in pods: K0smotronControlPlane, its template, and the `k0smotron.io` Cluster. All
-//! three share one spec.
-
-mod customise;
-mod exposure;
-mod former_service;
-mod persistence;
-mod pod_security;
-mod spec;
-mod status;
-mod storage;
-
-pub use customise::*;
-pub use exposure::*;
-pub use former_service::*;
-pub use persistence::*;
-pub use pod_security::*;
-pub use spec::*;
-pub use status::*;
-pub use storage::*;
+//! K0smotronControlPlane and its template, which share their spec with the `k0smotron.io` Cluster.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::hosted::{HostedControlPlaneSpec, K0smotronControlPlaneStatus};
 use crate::shared::TemplateMetadata;
-
-cluster_api::kind! {
-    /// A hosted control plane: a k0s control plane that runs in pods. Its kind is `Cluster` of `k0smotron.io`, short
-    /// name `kmc`.
-    HostedCluster { group: "k0smotron.io", version: "v1beta2", kind: "Cluster", plural: "clusters", spec: HostedControlPlaneSpec, status: HostedClusterStatus }
-}
 
 cluster_api::kind! {
     /// The hosted control plane of a Cluster API Cluster.

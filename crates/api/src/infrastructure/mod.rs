@@ -1,0 +1,6 @@
+//! The kinds of the API group `infrastructure.cluster.x-k8s.io`.
+
+pub mod first_answer;
+pub mod pooled_remote_machine;
+pub mod remote_cluster;
+pub mod remote_machine;
