@@ -2,7 +2,7 @@
 //! is measured.
 
 use anyhow::Result;
-use api::hosted::K0smotronControlPlane;
+use api::K0smotronControlPlane;
 use cluster_api::Cluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::{Client, Resource as _};

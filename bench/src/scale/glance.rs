@@ -4,7 +4,7 @@ use std::fmt::Debug;
 
 use anyhow::{Context as _, Result};
 use api::HostedCluster;
-use api::hosted::K0smotronControlPlane;
+use api::K0smotronControlPlane;
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, future};
 use kube::api::{ObjectMeta, PostParams};

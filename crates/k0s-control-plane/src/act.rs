@@ -1,8 +1,5 @@
 //! What is more than a write to the management cluster. Each action can be repeated.
 
-mod recovery;
-mod tunnel;
-
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -16,10 +13,11 @@ use reconcile::{Key, ObjectId, Reconcile, part_of};
 use serde_json::json;
 use workload::WorkloadCluster;
 
-use crate::ControlPlanes;
-use crate::model::{Action, Observed};
-use crate::observe::joins;
-use crate::rules::{certificates, components, endpoint, in_place, objects};
+use crate::action::Action;
+use crate::etcd::observe::joins;
+use crate::observed::Observed;
+use crate::rollout::in_place;
+use crate::{ControlPlanes, certificates, endpoint, health, resources, restore, tunnel};
 
 pub async fn act(
     controller: &ControlPlanes,
@@ -37,14 +35,14 @@ pub async fn act(
     };
     match action {
         Action::Keys(action) => {
-            let desired = endpoint::kubeconfig(observed, objects::desired_keys(observed, cluster));
+            let desired = endpoint::kubeconfig(observed, resources::desired_keys(observed, cluster));
             return controller.keys.act(reconcile, &desired, action).await;
         }
         Action::Tunnel(action) => {
-            return tunnel::act(controller, reconcile, (observed, cluster), action).await;
+            return tunnel::act::act(controller, reconcile, (observed, cluster), action).await;
         }
         Action::Recovery(action) => {
-            return Box::pin(recovery::act(controller, reconcile, (observed, cluster), *action)).await;
+            return Box::pin(restore::act::act(controller, reconcile, (observed, cluster), *action)).await;
         }
         Action::WriteKeyring(change) => {
             return encryption::write(
@@ -68,7 +66,7 @@ pub async fn act(
             return reconcile.apply(&part).await;
         }
         Action::PushConfig => {
-            let part = components::in_force(observed).context("the spec is invalid")?;
+            let part = health::in_force(observed).context("the spec is invalid")?;
             controller.pushes.push(&reconcile.key, &workload().await?, part, reconcile.now).await;
         }
         Action::SetLeave(name, leave) => {
@@ -136,7 +134,7 @@ pub async fn act(
     Ok(true)
 }
 
-fn key_secret<'a>(controller: &'a ControlPlanes, observed: &'a Observed) -> encryption::Place<'a> {
+pub(crate) fn key_secret<'a>(controller: &'a ControlPlanes, observed: &'a Observed) -> encryption::Place<'a> {
     encryption::Place { client: &controller.client, cluster: observed.cluster_name(), moves: true }
 }
 

@@ -8,13 +8,13 @@ use membership::{Cause, Facts};
 use reconcile::Tie;
 use workload::keys;
 
-use crate::model::{FINALIZER, Observed};
-use crate::rules::blockers::{creation_blocker, spec_blocker, topology_blocker};
-use crate::rules::repair::{self, Repair};
-use crate::rules::{
-    adoption, before, components, endpoint, hosts, keyring, objects, placement, recovery, refused, restarts,
-    restore, tunnel, update_checks, version,
-};
+use crate::desired::{refused, version};
+use crate::observed::{FINALIZER, Observed};
+use crate::preflight::{creation_blocker, spec_blocker, topology_blocker};
+use crate::rollout::{restarts, update_checks};
+use crate::scaling::repair::{self, Repair};
+use crate::scaling::{hosts, placement};
+use crate::{adoption, endpoint, health, ownership, resources, restore, snapshot_gate, takeover, tunnel};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -25,7 +25,7 @@ pub enum Step<'a> {
     /// Write this version into the spec.
     SetVersion(String),
     /// A restore holds everything else up.
-    Recovery(recovery::Step),
+    Recovery(restore::Step),
     /// So does the adoption of running controllers.
     Adoption(adoption::Step),
     GenerateCas,
@@ -68,14 +68,15 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if observed.is_deleting() {
         let orphans = has_finalizer(FINALIZER_ORPHAN);
         let step = if orphans { membership::Step::RemoveFinalizer } else { membership::decide(facts) };
-        let blocker = before::deletion_blocker(observed).filter(|_| step == membership::Step::DeleteAll);
+        let blocker =
+            snapshot_gate::deletion_blocker(observed).filter(|_| step == membership::Step::DeleteAll);
         return blocker.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message));
     }
     let blocker = spec_blocker(observed);
     if let (None, Some((reason, message))) = (&observed.cluster, &blocker) {
         return Step::Wait(*reason, message.clone());
     }
-    if let Some(step) = crate::take_over::step(observed, facts) {
+    if let Some(step) = takeover::step(observed, facts) {
         return step;
     }
     if !has_finalizer(FINALIZER) {
@@ -93,21 +94,21 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if let Some(step) = adoption::decide(observed, facts) {
         return Step::Adoption(step);
     }
-    if let Some(step) = Some(recovery::decide(observed, facts)).filter(|step| step.holds(observed)) {
+    if let Some(step) = Some(restore::decide(observed, facts)).filter(|step| step.holds(observed)) {
         return Step::Recovery(step);
     }
     if blocker.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;
     }
     if blocker.is_none()
-        && let encryption::Next::Write(change) = keyring::next(observed, facts)
+        && let encryption::Next::Write(change) = crate::encryption::next(observed, facts)
     {
         return Step::WriteKeyring(change);
     }
     if let Some(step) = without_host(observed, facts).or_else(|| repair(observed, facts)) {
         return step;
     }
-    let step = match components::unless_halted(observed, facts, membership::decide(facts)) {
+    let step = match health::unless_halted(observed, facts, membership::decide(facts)) {
         Ok(step) => step,
         Err((reason, message)) => return Step::Wait(reason, message),
     };
@@ -120,14 +121,14 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         {
             return Step::Members(membership::Step::Wait(Cause::Joining(name)));
         }
-        membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
+        membership::Step::Create(_) if let Some(why) = ownership::missing_machine(facts) => {
             Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
         _ if step.needs_new_machine() => creation_blocker(observed),
-        membership::Step::Delete(_) => keyring::blocker(observed),
+        membership::Step::Delete(_) => crate::encryption::blocker(observed),
         membership::Step::StartUpdate(_) => topology_blocker(observed)
             .or_else(|| update_checks::awaited_survey(observed))
-            .or_else(|| before::upgrade_blocker(observed)),
+            .or_else(|| snapshot_gate::upgrade_blocker(observed)),
         membership::Step::Settled => refused::impossible_change(observed)
             .map(|why| (reconciled::CHANGE_REFUSED, why))
             .or_else(|| restarts::blocker(observed)),
@@ -154,7 +155,7 @@ fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
     }
     let (step, (reason, finding)) = (repair.as_ref()?.step()?, repair?.finding);
     let blocker = match step {
-        membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
+        membership::Step::Create(_) if let Some(why) = ownership::missing_machine(facts) => {
             Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
         _ if step.needs_new_machine()
@@ -169,7 +170,7 @@ fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
 
 fn ownership(observed: &Observed) -> Option<Step<'_>> {
     if let Some((machine, owner)) =
-        observed.others.iter().find_map(|it| Some((it, objects::controller_of(it)?)))
+        observed.others.iter().find_map(|it| Some((it, resources::controller_of(it)?)))
     {
         let message = format!(
             "control plane Machine {} belongs to another {} ({}); remove its owner reference to have it adopted",
@@ -179,7 +180,7 @@ fn ownership(observed: &Observed) -> Option<Step<'_>> {
         );
         return Some(Step::Wait(reconciled::MIXED_MANAGEMENT, message));
     }
-    let ours = objects::as_controller(observed);
+    let ours = resources::as_controller(observed);
     let mut own = observed.machines.iter().filter(|it| !it.object.is_deleting());
     let unprotected = own.find(|it| {
         !(it.has(ANNOTATION_CONTROL_PLANE_HOOK) || it.awaits_adoption())

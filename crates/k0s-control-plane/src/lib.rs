@@ -9,19 +9,33 @@
 //! `take_over`, `plan`, `upkeep`, `messages` and `status`, 4 `observe`, `act` and `gauges`.
 
 mod act;
+mod action;
+pub mod adoption;
+pub mod certificates;
 mod decide;
+mod desired;
+pub mod encryption;
+pub mod endpoint;
+mod etcd;
 mod gauges;
+pub mod health;
 mod messages;
-mod model;
 mod observe;
+mod observed;
+pub mod ownership;
 mod plan;
-mod rules;
+pub mod preflight;
+pub mod resources;
+pub mod restore;
+mod rollout;
+mod scaling;
+pub mod snapshot_gate;
 mod status;
-mod take_over;
-mod upkeep;
-
+mod takeover;
 #[cfg(test)]
 mod tests;
+pub mod tunnel;
+mod upkeep;
 
 use std::sync::Arc;
 
@@ -40,10 +54,10 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::keys::Keys;
 use workload::{ConfigPushes, WorkloadClusters};
 
-use model::kept::{self, Config, Infrastructure};
-use model::{Action, FINALIZER, HealthCheck, Observed};
-use observe::{content, refusal, tunnel};
-use rules::label::HEALTH_CHECKS;
+use action::Action;
+use observed::kept::{Config, Infrastructure};
+use observed::{FINALIZER, HealthCheck, Observed};
+use resources::label::HEALTH_CHECKS;
 
 /// The labels that the bootstrap provider gives to init locks.
 const INIT_LOCKS: &str = "cluster.x-k8s.io/cluster-name,app.kubernetes.io/component=bootstrap";
@@ -66,11 +80,11 @@ struct ControlPlanes {
     keys: Keys,
     secrets: Cache<workload::SecretFact>,
     rewrites: encryption::Rewrites,
-    content: content::Watches,
+    content: rollout::observe::Watches,
     snapshots: Snapshots,
     etcd_image: String,
-    tunnels: tunnel::Watches,
-    checked: observe::joins::Checked,
+    tunnels: tunnel::observe::Watches,
+    checked: etcd::observe::joins::Checked,
     expiries: gauges::Expiries,
     pushes: ConfigPushes,
     monitors: health::Monitors,
@@ -84,18 +98,18 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
     let (wake, woken) = unbounded_channel();
     let (keys, triggers) = Keys::new(&context, Triggers::new());
     let (snapshots, triggers) = Snapshots::for_control_planes(&context, &primary, triggers);
-    let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
-    let (sources, triggers) = content::Watches::new(&context, &primary, triggers);
+    let (tunnels, triggers) = tunnel::observe::Watches::new(&context, triggers);
+    let (sources, triggers) = rollout::observe::Watches::new(&context, &primary, triggers);
     let controller = Arc::new(ControlPlanes {
         context: context.clone(),
         client: context.client().clone(),
         clusters: context.typed(""),
-        machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
+        machines: context.cache(ApiResource::erase::<Machine>(&()), "", observed::kept::machine),
         machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
         health_checks: OptionalKind::watch(&context, HEALTH_CHECKS, "", |it| Ok(HealthCheck::of(&it))),
-        configs: Referred::new(&context, kept::config),
-        infrastructure: Referred::new(&context, kept::infrastructure),
-        templates: Referred::new(&context, kept::template),
+        configs: Referred::new(&context, observed::kept::config),
+        infrastructure: Referred::new(&context, observed::kept::infrastructure),
+        templates: Referred::new(&context, observed::kept::template),
         init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
         secrets: workload::secrets(&context),
@@ -104,7 +118,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         snapshots,
         etcd_image,
         tunnels,
-        checked: observe::joins::Checked::default(),
+        checked: etcd::observe::joins::Checked::default(),
         expiries: gauges::Expiries::register(context.metrics()),
         pushes: ConfigPushes::default(),
         monitors: health::Monitors::new(&context, &workloads, wake.clone()),
@@ -118,7 +132,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
     let triggers = triggers
         .by(&controller.clusters, move |change| {
             let Key { namespace, name } = &change.key;
-            let names = [name.as_str()].into_iter().chain(rules::tunnel::rival_of(name));
+            let names = [name.as_str()].into_iter().chain(tunnel::rival_of(name));
             names.flat_map(|name| of_cluster(&for_clusters, namespace, name)).collect()
         })
         .owned(&controller.machines)
@@ -130,7 +144,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
         .by(&controller.init_locks, by_label(&primary, |_| true))
-        .by(&controller.secrets, by_label(&primary, observe::keyring::matters))
+        .by(&controller.secrets, by_label(&primary, encryption::observe::matters))
         .optional(
             &controller.health_checks,
             move |change| {
@@ -192,7 +206,7 @@ impl Controller for ControlPlanes {
         effect: &Effect<Action>,
         error: &kube::Error,
     ) -> Option<Condition> {
-        refusal::refused(&self.client, observed, effect, error).await
+        tunnel::observe::refusal::refused(&self.client, observed, effect, error).await
     }
 
     fn forget(&self, key: &Key) {

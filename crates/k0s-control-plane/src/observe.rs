@@ -1,17 +1,5 @@
 //! The reads of a reconcile.
 
-mod adoption;
-pub mod content;
-mod creation;
-pub mod joins;
-pub mod keyring;
-mod new_endpoint;
-mod original;
-mod outage;
-mod recovery;
-pub mod refusal;
-pub mod tunnel;
-
 use std::sync::Arc;
 
 use api::{K0sControlPlane, K0sControllerConfig};
@@ -22,15 +10,18 @@ use kube::{Resource, ResourceExt};
 use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred, Served};
 use workload::{Reach, keys};
 
-use crate::ControlPlanes;
-use crate::model::adoption::name_control_nodes;
-use crate::model::annotations::UNHEALTHY_SINCE;
-use crate::model::recovery::Phase;
-use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
-use crate::rules::adoption::needed_keys;
-use crate::rules::recovery::hide_strangers;
-use crate::rules::tunnel::for_users;
-use crate::rules::{components, endpoint, objects, repair, restarts, update_checks};
+use crate::adoption::facts::name_control_nodes;
+use crate::adoption::{self, needed_keys};
+use crate::etcd::observe::{joins, outage};
+use crate::observed::annotations::UNHEALTHY_SINCE;
+use crate::observed::{Desired, GROUP, KIND, Observed, OwnMachine};
+use crate::restore::stored::Phase;
+use crate::restore::{self, hide_strangers};
+use crate::rollout::{restarts, update_checks};
+use crate::scaling::observe::original;
+use crate::scaling::{self, repair};
+use crate::tunnel::{self, for_users};
+use crate::{ControlPlanes, encryption, endpoint, health, resources};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -50,7 +41,7 @@ pub async fn observe(
     }
     read_machines(controller, reconcile, &mut observed).await?;
     observed.before = controller.snapshots.before(&**object, object.spec.backup.as_ref()).await;
-    Box::pin(keyring::observe(controller, reconcile, &mut observed)).await?;
+    Box::pin(encryption::observe::observe(controller, reconcile, &mut observed)).await?;
     let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
         controller.workloads.forget(&reconcile.key, &controller.wake);
         controller.monitors.forget(&reconcile.key);
@@ -60,7 +51,7 @@ pub async fn observe(
     observed.tunnel = controller.tunnels.objects(&controller.client, &observed).await?;
     if observed.errors.is_empty() {
         observed.desired = Desired::of(&observed);
-        observed.template = creation::template(controller, reconcile).await;
+        observed.template = scaling::observe::template(controller, reconcile).await;
         observed.content = controller.content.observe(reconcile, &observed.machines).await?;
     }
     if let Served::Yes(checks) = controller.health_checks.listed().await {
@@ -75,7 +66,7 @@ pub async fn observe(
         let secret = reconcile::read_secret(&controller.client, &key.namespace, &name).await?;
         observed.applied_change = secret.and_then(|it| request.change(&it.data?));
     }
-    observed.parts = creation::parts(controller, reconcile).await?;
+    observed.parts = scaling::observe::parts(controller, reconcile).await?;
     let mut pushed = object.status.as_ref().and_then(|status| status.dynamic_config.as_ref());
     if observed.awaits_founder() {
         // The Snapshot brings back the configuration of its time.
@@ -89,28 +80,28 @@ pub async fn observe(
         name_control_nodes(&mut observed);
         hide_strangers(&mut observed);
     } else {
-        observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
+        observed.init_lock = scaling::observe::lock(&controller.client, &key.namespace, &key.name).await?;
     }
-    observed.health =
-        controller.monitors.follow(&reconcile.key, components::subject(&observed), reconcile.now);
-    observed.tunnel.clients_have_moved = tunnel::clients_have_moved(controller, &observed).await?;
-    observed.new_endpoint_problem = Box::pin(new_endpoint::problem(controller, &observed, &cluster)).await?;
+    observed.health = controller.monitors.follow(&reconcile.key, health::subject(&observed), reconcile.now);
+    observed.tunnel.clients_have_moved = tunnel::observe::clients_have_moved(controller, &observed).await?;
+    observed.new_endpoint_problem =
+        Box::pin(endpoint::observe::problem(controller, &observed, &cluster)).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
-    adoption::observe(controller, &mut observed, &key).await?;
-    observed.recovery = recovery::observe(controller, reconcile, &observed).await?;
+    adoption::observe::observe(controller, &mut observed, &key).await?;
+    observed.recovery = restore::observe::observe(controller, reconcile, &observed).await?;
     Box::pin(joins::observe(controller, &mut observed, (&reconcile.key, &key))).await?;
     let facts = observed.facts();
     observed.lost_quorum = Box::pin(outage::lost_quorum(controller, &observed, &facts, &key)).await?;
     let step = membership::decide(&facts);
-    observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
+    observed.tunnel.clients = tunnel::observe::clients(controller, &observed, &step).await?;
     if update_checks::raises_minor(&observed, &step) {
         observed.kubelets = Box::pin(read_kubelets(controller, &key)).await?;
     }
     let is_repairing = observed.errors.is_empty() && repair::recorded_size(&observed).is_some();
     if step.needs_new_machine() || is_repairing || observed.recovery.record.run_in(Phase::Checked).is_some() {
-        observed.missing = creation::missing_reference(controller, &observed).await?;
+        observed.missing = scaling::observe::missing_reference(controller, &observed).await?;
         observed.adoption.lacks_cluster_config =
-            Box::pin(adoption::lacks_cluster_config(controller, &observed, &key)).await?;
+            Box::pin(adoption::observe::lacks_cluster_config(controller, &observed, &key)).await?;
     }
     Box::pin(original::observe(controller, reconcile, &mut observed, &facts)).await?;
     Ok(observed)
@@ -123,7 +114,7 @@ async fn read_keys(
     observed: &mut Observed,
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
-    let plain = objects::desired_keys(observed, cluster);
+    let plain = resources::desired_keys(observed, cluster);
     let for_users = for_users(observed, plain.clone());
     let further = for_users.iter().flat_map(keys::DesiredKeys::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
@@ -150,7 +141,8 @@ async fn read_machines(
     let mut cached = reconcile.clone();
     cached.reads = Reads::Cached;
     for object in all.iter().filter_map(|entry| entry.fact.clone()) {
-        if objects::controller_of(&object).map(|owner| &owner.uid) != reconcile.object.metadata.uid.as_ref() {
+        if resources::controller_of(&object).map(|owner| &owner.uid) != reconcile.object.metadata.uid.as_ref()
+        {
             observed.others.push(object);
             continue;
         }
@@ -203,7 +195,7 @@ fn found<F>(lookup: Lookup<F>) -> Option<Arc<Entry<F>>> {
     if let Lookup::Found(_, entry) = lookup { Some(entry) } else { None }
 }
 
-fn config_named(name: &str) -> Reference {
+pub(crate) fn config_named(name: &str) -> Reference {
     let (api_group, kind) = (K0sControllerConfig::group(&()).into(), K0sControllerConfig::kind(&()).into());
     Reference { api_group, kind, name: name.to_owned() }
 }

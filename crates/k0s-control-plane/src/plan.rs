@@ -12,20 +12,24 @@ use membership::{Facts, Members};
 use reconcile::{Effect, Event, Guard, Plan, PublishWhen};
 use serde_json::json;
 
+use crate::action::Action;
+use crate::certificates::{self, user_data};
 use crate::decide::{Step, decide};
-use crate::model::annotations::{
-    CREATING, DANGLING, FAILED_DOMAINS, JOINING_SINCE, REPAIR_TO, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
+use crate::desired::{config, ranges};
+use crate::endpoint::{self, health_paths};
+use crate::etcd::outage;
+use crate::observed::annotations::{
+    self, CREATING, DANGLING, FAILED_DOMAINS, JOINING_SINCE, REPAIR_TO, RETRIED_JOIN, RETRY_JOIN,
+    UNHEALTHY_SINCE,
 };
-use crate::model::patch::{annotate, id, if_unchanged, record};
-use crate::model::recovery::Action::HandOver;
-use crate::model::{Action, Observed, OwnMachine, annotations};
-use crate::rules::{
-    adoption, before, certificates, config, content, copy, endpoint, health_paths, in_place, keyring, label,
-    last_controller, machine_template, node_local, objects, outage, ranges, recovery, restarts, restore,
-    tunnel, up_to_date, update_checks, user_data,
-};
+use crate::observed::patch::{annotate, id, if_unchanged, record};
+use crate::observed::{Observed, OwnMachine};
+use crate::resources::{self, label};
+use crate::restore::stored::Action::HandOver;
+use crate::rollout::{content, in_place, machine_template, node_local, restarts, up_to_date, update_checks};
+use crate::scaling::{copy, last_controller};
 use crate::status::Report;
-use crate::{messages, take_over, upkeep};
+use crate::{adoption, messages, ownership, restore, snapshot_gate, takeover, tunnel, upkeep};
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
 
@@ -51,25 +55,26 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         Step::RecordRestart => restarts::record(observed).unwrap_or_default(),
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::WriteKeyring(change) => {
-            plan.events.extend(keyring::backup_warning(observed, *change));
+            plan.events.extend(crate::encryption::backup_warning(observed, *change));
             vec![Effect::Act(Action::WriteKeyring(*change))]
         }
         Step::Members(step) => {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
             plan.events.extend(update_checks::warnings(observed, step));
-            plan.events
-                .extend(before::missed(observed).filter(|_| *step == membership::Step::RemoveFinalizer));
+            plan.events.extend(
+                snapshot_gate::missed(observed).filter(|_| *step == membership::Step::RemoveFinalizer),
+            );
             effects(observed, &facts, step).unwrap_or_default()
         }
         Step::Adoption(step) => {
             plan.events.extend(adoption::events(observed, &facts, step));
             adoption::effects(observed, &facts, step)
         }
-        Step::Recovery(step) => recovery::effects(observed, step),
-        Step::TakeOver => take_over::effects(observed),
+        Step::Recovery(step) => restore::effects(observed, step),
+        Step::TakeOver => takeover::effects(observed),
         Step::Wait(..) => Vec::new(),
     };
-    if take_over::is_due(observed) {
+    if takeover::is_due(observed) {
         return before_take_over(plan, observed, &facts, reason);
     }
     // Records are decided on live reads too, because later steps rely on them.
@@ -80,7 +85,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         plan.effects = machine_template::effects(observed);
     }
     if plan.effects.is_empty() {
-        plan.effects = restore::effects(observed);
+        plan.effects = ownership::effects(observed);
         // A deletion with `--cascade=orphan` removes owners too, and the cache may not show it yet.
         plan.disruptive = !plan.effects.is_empty();
     }
@@ -94,10 +99,10 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             .extend(observed.machines.iter().flat_map(|it| last_controller::effects(observed, it)));
         plan.independent.extend(observed.machines.iter().filter_map(|it| restarts::forget(observed, it)));
         plan.independent.extend(update_checks::requests(observed));
-        plan.independent.extend(before::use_up_skip(observed));
+        plan.independent.extend(snapshot_gate::use_up_skip(observed));
         add_encryption(&mut plan, observed, &facts);
         // After the addresses, which the bootstrap provider reads as soon as it sees this.
-        plan.independent.extend(objects::hand_over_config(observed));
+        plan.independent.extend(resources::hand_over_config(observed));
     }
     add_recovery(&mut plan, observed, &facts);
     plan.events.extend(tunnel::route_event(observed));
@@ -110,8 +115,8 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         .chain(content::warnings(observed))
         .chain(health_paths::warning(observed));
     plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
-    plan.requeue = upkeep::next(observed, &facts).or_sooner(recovery::next(observed)).or_sooner(plan.requeue);
-    if let Some(wait) = before::due(observed, reason) {
+    plan.requeue = upkeep::next(observed, &facts).or_sooner(restore::next(observed)).or_sooner(plan.requeue);
+    if let Some(wait) = snapshot_gate::due(observed, reason) {
         wait.add_to(&mut plan, observed.now);
     }
 
@@ -136,7 +141,7 @@ fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reaso
         plan.requeue = reconcile::Requeue::In(std::time::Duration::from_mins(1));
     }
     if plan.disruptive {
-        plan.events = take_over::events(observed);
+        plan.events = takeover::events(observed);
     } else {
         let (compared, message) = (up_to_date::compare(observed), plan.message.clone());
         let report = Report { observed, facts, members: Members::of(facts), compared, reason, message };
@@ -150,10 +155,11 @@ fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reaso
 }
 
 fn add_encryption(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
-    let next = keyring::next(observed, facts);
-    plan.requeue = keyring::requeue(observed, &next);
-    plan.independent.extend(observed.machines.iter().filter_map(|it| keyring::record(observed, it)));
-    plan.independent.extend(keyring::keep(observed));
+    let next = crate::encryption::next(observed, facts);
+    plan.requeue = crate::encryption::requeue(observed, &next);
+    plan.independent
+        .extend(observed.machines.iter().filter_map(|it| crate::encryption::record(observed, it)));
+    plan.independent.extend(crate::encryption::keep(observed));
     if let encryption::Next::Rewrite(pass, _) = next {
         plan.independent.push(Effect::Act(Action::RewriteSecrets(pass)));
     }
@@ -164,11 +170,11 @@ fn add_recovery(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
     if facts.deleting || observed.is_paused() || observed.cluster.is_none() {
         return;
     }
-    let step = recovery::decide(observed, facts);
+    let step = restore::decide(observed, facts);
     if plan.effects.is_empty() && !step.holds(observed) {
-        plan.effects = recovery::effects(observed, &step);
+        plan.effects = restore::effects(observed, &step);
     }
-    if let recovery::Step::End(Some(why)) = step {
+    if let restore::Step::End(Some(why)) = step {
         let message = format!("a file ending in .copy may be left beside the Snapshot's file: {why}");
         plan.events.push(Event::warning(events::TEMPORARY_COPY_LEFT, message));
     }
@@ -186,10 +192,10 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
             let original = observed.original.as_ref().and_then(|it| it.as_ref().ok());
             let name = begun
                 .clone()
-                .unwrap_or_else(|| objects::new_name(original.map_or(observed, |it| &it.observed)));
+                .unwrap_or_else(|| resources::new_name(original.map_or(observed, |it| &it.observed)));
             let all = match original {
                 Some(original) => copy::objects(original, facts, &name),
-                None => objects::of_machine(observed, facts, &name),
+                None => resources::of_machine(observed, facts, &name),
             };
             let generation = observed.object.metadata.generation.unwrap_or_default();
             let record = begun
@@ -275,10 +281,10 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
             });
             // The policy knows Cluster API only by the usual name of its account.
             let unlabelled = observed.machines.iter().flat_map(|it| last_controller::effects(observed, it));
-            keyring::keep(observed).into_iter().chain(unlabelled).chain(each.flatten()).collect()
+            crate::encryption::keep(observed).into_iter().chain(unlabelled).chain(each.flatten()).collect()
         }
         Step::RemoveFinalizer => {
-            keyring::deletion(observed).into_iter().chain([Effect::RemoveFinalizer]).collect()
+            crate::encryption::deletion(observed).into_iter().chain([Effect::RemoveFinalizer]).collect()
         }
     })
 }
@@ -312,7 +318,7 @@ fn record_version(observed: &Observed, name: &str) -> Option<Effect<Action>> {
     let mut patch = json!({ "spec": { "version": version.to_string() } });
     if found.download {
         patch["metadata"]["annotations"] =
-            objects::config_records(&observed.object.spec.k0s_config_spec).into_iter().collect();
+            resources::config_records(&observed.object.spec.k0s_config_spec).into_iter().collect();
     }
     Some(Effect::Patch {
         what: id(&*machine.object),
@@ -333,7 +339,7 @@ fn pass_on_addresses(machine: &OwnMachine) -> Option<Effect<Action>> {
 }
 
 fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {
-    let ours = objects::as_controller(observed);
+    let ours = resources::as_controller(observed);
     let others = machine.owner_references().iter().filter(|owner| owner.uid != ours.uid);
     let mut metadata = json!({ "ownerReferences": others.chain([&ours]).collect::<Vec<_>>() });
     let awaits_adoption =

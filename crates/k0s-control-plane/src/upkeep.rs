@@ -10,12 +10,14 @@ use reconcile::{Effect, Guard, ObjectId, Requeue, Tie};
 use serde_json::json;
 use workload::keys;
 
+use crate::action::Action;
+use crate::desired::refused;
 use crate::messages::SLOW_JOIN;
-use crate::model::{Action, Observed};
-use crate::rules::{
-    adoption, certificates, components, hosts, refused, restarts, tunnel, up_to_date, update_checks,
-};
+use crate::observed::Observed;
+use crate::rollout::{restarts, up_to_date, update_checks};
+use crate::scaling::hosts;
 use crate::status::AVAILABLE_AFTER;
+use crate::{adoption, certificates, health, tunnel};
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
 const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);
@@ -31,9 +33,7 @@ const LONGEST_TIMER: Duration = Duration::from_hours(30 * 24);
 
 /// The digest of the k0s configuration that the running cluster should have.
 pub fn config_digest(observed: &Observed) -> Option<String> {
-    Some(k0s::digest(
-        &components::in_force(observed).filter(|_| refused::refused_config(observed).is_none())?,
-    ))
+    Some(k0s::digest(&health::in_force(observed).filter(|_| refused::refused_config(observed).is_none())?))
 }
 
 /// The kubeconfig, the k0s configuration, the id of the cluster, the owner of the template and the tunnel.
@@ -99,7 +99,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Requeue {
         observed.joiners().next().map(|_| LOOK_AT_JOIN),
         (observed.doubts_members() || has_stray).then_some(LOOK_FOR_STRAYS),
         tunnel::next(observed, facts),
-        components::next(observed),
+        health::next(observed),
     ];
     let times =
         of_messages.chain([observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]).flatten();

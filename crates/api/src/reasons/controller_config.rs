@@ -5,8 +5,7 @@ use super::{ConditionType, KindReasons};
 
 /// The reasons of the condition `DataSecretAvailable` that only controllers have.
 pub mod data_secret_available {
-    reasons! {
-        @constants
+    constants! {
         MACHINE_DELETING "MachineDeleting" {
             meaning: "The Machine is being deleted, so it gets no bootstrap data.",
             next: "Cluster API deletes the config with its Machine.",

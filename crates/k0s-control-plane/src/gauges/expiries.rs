@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use reconcile::{Gauge, Key, Metrics};
 
-use crate::model::Observed;
-use crate::rules::certificates::validities;
+use crate::certificates::validities;
+use crate::observed::Observed;
 
 struct Sample {
     cluster: String,

@@ -7,10 +7,11 @@ use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
 use kube::ResourceExt;
 use membership::{Cause, Facts, Trouble};
 
-use super::{differences, join_time, of_cause, restoring};
+use super::{differences, join_time, of_cause};
 use crate::decide::Step;
-use crate::model::Observed;
-use crate::rules::{adoption, in_place, objects, restarts};
+use crate::observed::Observed;
+use crate::rollout::{in_place, restarts};
+use crate::{adoption, resources, restore};
 
 pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
     use membership::Step as Members;
@@ -21,7 +22,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
     let message = match step {
         Step::Wait(reason, message) => return (*reason, message.clone()),
         Step::Recovery(step) => {
-            let message = restoring::condition(observed, step).map(|it| it.message);
+            let message = restore::status::condition(observed, step).map(|it| it.message);
             return (reasons::WAITING_FOR_RESTORE, message.unwrap_or_default());
         }
         Step::Adoption(step) => return adoption::message(observed, facts, step),
@@ -50,7 +51,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             Members::Wait(cause) => return of_cause(observed, cause),
             Members::Settled => return (reasons::RECONCILED, "all controllers have joined".to_owned()),
             Members::Create(name) => {
-                format!("creating Machine {}", name.clone().unwrap_or_else(|| objects::new_name(observed)))
+                format!("creating Machine {}", name.clone().unwrap_or_else(|| resources::new_name(observed)))
             }
             Members::EndCreation => "a Machine was created".to_owned(),
             Members::AbandonCreation(name) => format!("giving up the creation of Machine {name}"),

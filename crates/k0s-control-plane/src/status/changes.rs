@@ -9,8 +9,9 @@ use reconcile::Condition;
 use super::Report;
 use super::conditions::unless;
 use crate::messages::{of_cause, of_trouble};
-use crate::rules::in_place;
-use crate::rules::repair::Repair;
+use crate::rollout::in_place;
+use crate::scaling::repair::Repair;
+use crate::status;
 
 /// Why an unhealthy Machine is still there.
 pub struct Deferral {
@@ -20,7 +21,7 @@ pub struct Deferral {
 }
 
 impl Report<'_> {
-    pub(super) fn machines_up_to_date(&self) -> Condition {
+    pub(crate) fn machines_up_to_date(&self) -> Condition {
         let all = || self.observed.machines.iter().zip(&self.compared);
         let outdated = all().filter(|(_, found)| !found.is_up_to_date());
         let outdated =
@@ -32,12 +33,12 @@ impl Report<'_> {
             )
         });
         let unknown = unknown.chain(self.observed.content.unwatched.iter().cloned());
-        let holds = self.compared.iter().all(super::Comparison::is_up_to_date);
+        let holds = self.compared.iter().all(status::Comparison::is_up_to_date);
         let reason = if holds { current::UP_TO_DATE } else { current::NOT_UP_TO_DATE };
         Condition::new(current::TYPE, holds, reason, outdated.chain(unknown).collect::<Vec<_>>().join("; "))
     }
 
-    pub(super) fn rolling_out(&self, step: &str) -> Condition {
+    pub(crate) fn rolling_out(&self, step: &str) -> Condition {
         let outdated = self.compared.iter().filter(|found| !found.is_up_to_date()).count();
         unless(
             rolling_out::TYPE,
@@ -48,7 +49,7 @@ impl Report<'_> {
         )
     }
 
-    pub(super) fn in_place_update(&self) -> Condition {
+    pub(crate) fn in_place_update(&self) -> Condition {
         match self.facts.own_plan() {
             _ if self.reason == reconciled::UPDATE_FAILED => {
                 Condition::new(update::TYPE, false, update::FAILED, &self.message)
@@ -63,7 +64,7 @@ impl Report<'_> {
         }
     }
 
-    pub(super) fn remediating(&self, step: &str) -> Condition {
+    pub(crate) fn remediating(&self, step: &str) -> Condition {
         let (mut lines, mut goes_on) = (Vec::new(), self.facts.remediation.is_some());
         lines.extend(goes_on.then(|| format!("an unhealthy Machine is being replaced: {step}")));
         for machine in &self.facts.machines {
@@ -88,7 +89,7 @@ impl Report<'_> {
         Condition::new(remediating::TYPE, goes_on, reason, lines.join("; "))
     }
 
-    pub(super) fn deferral(&self, machine: &MachineFact) -> Deferral {
+    pub(crate) fn deferral(&self, machine: &MachineFact) -> Deferral {
         let repair = Repair::of(self.observed, self.facts);
         match may_remediate(
             repair.as_ref().map_or(self.facts, |it| &it.facts),

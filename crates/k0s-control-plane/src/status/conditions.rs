@@ -11,15 +11,16 @@ use membership::{Cause, Controller, Members, Role};
 use reconcile::{Condition, ConditionStatus};
 
 use super::{Report, problem, works};
-use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
-use crate::model::OwnMachine;
-use crate::rules::components::Verdicts;
-use crate::rules::outage::why_unknown;
-use crate::rules::{
-    adoption, endpoint, keyring, late_endpoint, node_local, placement, ranges, recovery, refused, tunnel,
-    up_to_date,
-};
-use crate::upkeep;
+use crate::desired::{ranges, refused};
+use crate::endpoint::{self, late};
+use crate::etcd::outage::why_unknown;
+use crate::etcd::status::outage::lost_quorum;
+use crate::health::Verdicts;
+use crate::messages::{is_slow, of_cause};
+use crate::observed::OwnMachine;
+use crate::rollout::{node_local, up_to_date};
+use crate::scaling::placement;
+use crate::{adoption, encryption, restore, tunnel, upkeep};
 
 /// A condition that has the `usual` status and reason unless there is a message.
 pub fn unless(
@@ -60,7 +61,7 @@ impl Report<'_> {
             (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
         all.push(self.certificates());
-        all.extend(crate::rules::certificates::condition(observed));
+        all.extend(crate::certificates::condition(observed));
         all.extend(tunnel::condition(observed));
         all.extend(verdicts.endpoint);
         all.extend(
@@ -89,10 +90,10 @@ impl Report<'_> {
             Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
         ]);
         all.extend(placement::condition(observed, facts));
-        let restoring = observed.cluster.as_ref().map(|_| recovery::decide(observed, facts));
-        all.extend(restoring.and_then(|step| restoring::condition(observed, &step)));
+        let restoring = observed.cluster.as_ref().map(|_| restore::decide(observed, facts));
+        all.extend(restoring.and_then(|step| restore::status::condition(observed, &step)));
         all.extend(observed.recovery.backup_ready.clone());
-        all.extend(observed.cluster.as_ref().and_then(|_| keyring::next(observed, facts).condition()));
+        all.extend(observed.cluster.as_ref().and_then(|_| encryption::next(observed, facts).condition()));
         all
     }
 
@@ -151,7 +152,7 @@ impl Report<'_> {
 
     fn certificates(&self) -> Condition {
         let keys = &self.observed.keys;
-        let of_k0s = crate::rules::certificates::warning(self.observed).map(|event| event.message);
+        let of_k0s = crate::certificates::warning(self.observed).map(|event| event.message);
         let expiring = keys.expiring.iter().cloned().chain(of_k0s).collect::<Vec<_>>().join("; ");
         let (reason, message) = if keys.available {
             (certificates::CERTIFICATES_AVAILABLE, &*expiring)
@@ -226,7 +227,7 @@ impl Report<'_> {
     fn synced(&self, without_effect: Option<Condition>) -> Condition {
         let observed = self.observed;
         let moved = |advice| Condition::new(synced::TYPE, false, synced::ENDPOINT_MOVED, advice);
-        let late = late_endpoint::advice(observed);
+        let late = late::advice(observed);
         if let Some(advice) = endpoint::advice(observed).or(late.clone().filter(|_| !observed.is_founded())) {
             return moved(advice);
         }

@@ -1,12 +1,12 @@
 //! Our conditions on the Machines.
 
-use ::health::{Component, State};
 use api::reasons::machine::{
     api_server_healthy as health, owner_remediated as remediated, scheduler_healthy as scheduler,
     up_to_date as current,
 };
-use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
-use cluster_api::{Machine, MachineDeprecated, conditions};
+use cluster_api::conditions::{self, HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
+use cluster_api::{Machine, MachineDeprecated};
+use health::{Component, State};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use kube::ResourceExt;
 use membership::{Cause, Controller, MachineFact, Role};
@@ -14,9 +14,10 @@ use reconcile::{Condition, ConditionStatus, Effect, ObjectId, part_of};
 use serde_json::json;
 
 use super::{Report, problem, works};
+use crate::action::Action;
 use crate::messages::of_cause;
-use crate::model::{Action, OwnMachine};
-use crate::rules::up_to_date::Comparison;
+use crate::observed::OwnMachine;
+use crate::rollout::up_to_date::Comparison;
 
 /// k0s shows no more of a member than that it has joined and that its controller runs, so this repeats `APIServerHealthy`.
 pub const ETCD_MEMBER_HEALTHY: &str = "EtcdMemberHealthy";
@@ -75,7 +76,7 @@ impl Report<'_> {
     }
 
     /// Why a deleted Machine stays a member.
-    pub(super) fn held(&self, one: &Controller) -> Option<String> {
+    pub(crate) fn held(&self, one: &Controller) -> Option<String> {
         if !one.is_deleting() || one.role != Role::Voter || one.is_leaving() {
             return None;
         }

@@ -5,8 +5,10 @@ use cluster_api::names::LABEL_CONTROL_PLANE as LABEL;
 use jiff::SignedDuration;
 
 use super::*;
-use crate::model::HealthCheck;
-use crate::model::annotations::{ENDPOINT_SETTINGS, JOINING_SINCE};
+use crate::desired::version;
+use crate::observed::HealthCheck;
+use crate::observed::annotations::{self, ENDPOINT_SETTINGS, JOINING_SINCE};
+use crate::{messages, tests};
 
 const FILE: &str = "/var/lib/k0s/k0smotron-health-paths.yaml";
 
@@ -61,7 +63,7 @@ fn i19_only_a_new_cluster_gets_the_default_version() {
     machine(&mut observed, 1).spec.version = Some("v1.34.10+k0s.1".into());
     assert_eq!(last_patch(&observed)["spec"]["version"], "v1.34.10+k0s.1");
     machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
-    assert_eq!(crate::rules::version::to_record(&observed).unwrap(), "v1.34.1+k0s.0");
+    assert_eq!(version::to_record(&observed).unwrap(), "v1.34.1+k0s.0");
 
     // A restore has brought back the Cluster, but not the Machines yet.
     observed.machines.clear();
@@ -286,16 +288,14 @@ fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
 fn a_join_that_waits_for_a_dead_member_is_no_failed_join() {
     let mut observed = joining(with_controllers(4), 6);
     let since = observed.now.to_string();
-    machine(&mut observed, 0)
-        .annotations_mut()
-        .insert(crate::model::annotations::UNHEALTHY_SINCE.into(), since);
-    super::delete_first(&mut observed);
+    machine(&mut observed, 0).annotations_mut().insert(annotations::UNHEALTHY_SINCE.into(), since);
+    tests::delete_first(&mut observed);
     shown(&mut observed).leases[1].liveness = k0s::Liveness::Stale;
     shown(&mut observed).members.as_mut().unwrap()[0].leave = true;
     let conditions = plan(&observed).conditions;
     let etcd = conditions.iter().find(|it| it.type_ == "EtcdClusterHealthy").unwrap();
     assert!(etcd.reason == "QuorumAtRisk" && etcd.message.contains("m0"), "{etcd:?}");
-    let (_, waiting) = crate::messages::of_cause(&observed, &membership::Cause::Joining("m3".into()));
+    let (_, waiting) = messages::of_cause(&observed, &membership::Cause::Joining("m3".into()));
     assert!(waiting.ends_with("etcd takes no new member while m0 is down"), "{waiting}");
 }
 
@@ -342,7 +342,7 @@ fn a_new_machine_controls_its_config_without_waiting_for_cluster_api() {
         change(machine(&mut observed, 0), &mut meta);
         observed.machines[0].config = Some(entry(&meta, kept::config(config).unwrap()));
         let recorded = Arc::make_mut(&mut observed.object).annotations_mut();
-        recorded.insert(crate::model::annotations::CREATING.into(), "m0@1".into());
+        recorded.insert(annotations::CREATING.into(), "m0@1".into());
         plan(&observed).independent.into_iter().find_map(|effect| match effect {
             Effect::Patch { what, patch, .. } if what.resource.kind == "K0sControllerConfig" => {
                 let all = patch["metadata"]["ownerReferences"].as_array()?;

@@ -4,8 +4,10 @@
 use membership::JoinRecord;
 use serde_json::{from_str, from_value, json};
 
-use crate::model::{annotations, tunnel};
-use crate::rules::up_to_date;
+use crate::observed::annotations;
+use crate::rollout::up_to_date;
+use crate::scaling::placement;
+use crate::{restore, tests, tunnel};
 
 const NOON: &str = "2026-06-01T12:00:00Z";
 
@@ -21,7 +23,7 @@ fn digests_of_the_config_and_of_the_tunnel() {
     let text = r#"{"server":{"address":"a","port":31700,"serviceType":"NodePort"},"detected":true,
         "endpoint":{"host":"lb","port":443},"image":null,"onControllers":true,"credentials":"c",
         "former":[{"address":"b","port":7000,"serviceType":"LoadBalancer"}]}"#;
-    let record: tunnel::TunnelRecord = from_str(text).unwrap();
+    let record: tunnel::stored::TunnelRecord = from_str(text).unwrap();
     assert_eq!(record.digest(), "b68c50f1b92f980c");
     assert_eq!((record.detected, record.former[0].socket().as_str()), (true, "b:7000"));
 }
@@ -43,11 +45,11 @@ fn records_on_a_control_plane() {
 
 #[test]
 fn the_record_of_failed_domains() {
-    let mut observed = super::with_controllers(0);
+    let mut observed = tests::with_controllers(0);
     let sample = r#"{"generation":1,"machine":"m","domains":["a"]}"#;
     let all = from_value(json!({"k0smotron.io/failed-domains": sample})).unwrap();
     std::sync::Arc::make_mut(&mut observed.object).metadata.annotations = all;
-    assert_eq!(crate::rules::placement::next_domain(&observed, &observed.facts()).as_deref(), Some("b"));
+    assert_eq!(placement::next_domain(&observed, &observed.facts()).as_deref(), Some("b"));
 }
 
 #[test]
@@ -76,9 +78,9 @@ fn the_record_of_restores() {
     for phase in ["Checking", "Checked", "Releasing", "Founding", "Discarding"] {
         let run = json!({"snapshot": "s", "id": "a1", "phase": phase, "sha256": "ab", "failure": "f", "retry": NOON});
         let sample = json!({"restores": 1, "restored": "r", "hosts": ["192.0.2.1"], "run": run});
-        let record: crate::model::recovery::RestoreRecord = from_value(sample.clone()).unwrap();
+        let record: restore::stored::RestoreRecord = from_value(sample.clone()).unwrap();
         assert_eq!(json!(record), sample);
-        let (run, owner) = (record.run.unwrap(), super::with_controllers(0).object);
+        let (run, owner) = (record.run.unwrap(), tests::with_controllers(0).object);
         let names = [run.copy_job(&owner), run.discard_job(&owner), run.secret(&owner)];
         assert_eq!(names, ["cp-copy-a1", "cp-discard-a1", "cp-restore-a1"]);
     }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::hosted::{HostedCluster, HostedControlPlaneSpec, K0smotronControlPlane, former_service_annotations};
+use api::K0smotronControlPlane;
+use api::hosted::{HostedCluster, HostedControlPlaneSpec, former_service_annotations};
 use api::reasons::cluster::reconciled;
 use cluster_api::conditions::find;
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;

@@ -25,7 +25,8 @@ mod tests;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use api::hosted::{HostedCluster, K0smotronControlPlane, K0smotronControlPlaneStatus};
+use api::K0smotronControlPlane;
+use api::hosted::{HostedCluster, K0smotronControlPlaneStatus};
 use cluster_api::contract::InfrastructureCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, MachinePool};

@@ -1,0 +1,4 @@
+//! The reads about the members of etcd.
+
+pub mod joins;
+pub mod outage;

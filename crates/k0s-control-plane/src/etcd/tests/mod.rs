@@ -1,0 +1,4 @@
+//! Planner tests of this folder.
+
+mod joins;
+mod leaving;

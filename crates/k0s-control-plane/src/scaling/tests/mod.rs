@@ -1,0 +1,4 @@
+//! Planner tests of this folder.
+
+mod hosts;
+pub mod repair;
