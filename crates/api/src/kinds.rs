@@ -10,13 +10,11 @@ use serde_json::{Value, json};
 pub use self::columns::Column;
 use self::columns::{AGE, CLUSTER, CONFIG_COLUMNS, CONTROL_PLANE_COLUMNS_IN_V1BETA1, PAUSED, column, wide};
 use crate::{
+    control_plane::K0smotronControlPlaneTemplateSpec,
     control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplateSpec},
     controller_config::K0sControllerConfigSpec,
     conversion::{Former, Part},
-    hosted::{
-        HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus,
-        K0smotronControlPlaneTemplateSpec,
-    },
+    hosted::{HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus},
     join_token_request::{JoinTokenRequestSpec, JoinTokenRequestStatus},
     pooled_remote_machine::{PooledRemoteMachineSpec, PooledRemoteMachineStatus},
     reasons::control_plane::available,

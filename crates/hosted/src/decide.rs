@@ -256,7 +256,7 @@ fn refuse_or_recover(situation: &Situation<'_>) -> Option<Step> {
             format!("{} exists already and {owner}; give this cluster another name", foreign.object);
         return Some(Step::Refuse(reconciled::APPLY_FAILED, message));
     }
-    if observed.recovery.is_paused {
+    if observed.restore.is_paused {
         return Some(Step::Refuse(cluster_api::reason::PAUSED, "its Cluster is paused".to_owned()));
     }
     if let Some(step) = &situation.recovery.step {

@@ -72,7 +72,7 @@ pub(crate) async fn observe(
             observed.etcd.take_if(|set| !observed.metadata.ownership(set).is_own());
         }
         Extent::WithoutRootOwner | Extent::FormerCluster => {
-            reader.read_recovery(&mut observed).await?;
+            reader.read_restore(&mut observed).await?;
         }
         Extent::TakeOver | Extent::Whole => {
             reader.read_inputs(&mut observed).await?;
@@ -97,7 +97,7 @@ impl Reader<'_> {
         self.read_nodes(observed).await;
         ownership::observe::set_aside(observed);
         self.read_storage_class(observed).await?;
-        self.read_recovery(observed).await?;
+        self.read_restore(observed).await?;
         self.read_before(observed).await;
         snapshot_gate::start_without_upgrade(observed);
         let parts: Vec<_> = validation::desired(observed).iter().flat_map(inventory::needed).collect();
@@ -166,8 +166,7 @@ impl Reader<'_> {
         let (control_plane, etcd) = (names.control_plane(), names.etcd());
         (observed.etcd_pods, observed.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
         let of_recovery = pod_stem(&names);
-        observed.recovery.quorum.pods =
-            observed.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
+        observed.quorum.pods = observed.pods.extract_if(.., |pod| pod.stem() == of_recovery).collect();
         let of_check = names.image_check();
         observed.placement.image_check.pods =
             observed.pods.extract_if(.., |pod| pod.stem() == of_check).collect();

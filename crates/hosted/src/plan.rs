@@ -162,7 +162,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     snapshot_gate::plan::accompany(&mut plan, situation, &step);
     rollout::plan::accompany(&mut plan, situation, &step);
     plan.effects.extend(certificates::plan::record_cas(situation));
-    if !plan.disruptive && !observed.recovery.is_paused {
+    if !plan.disruptive && !observed.restore.is_paused {
         let removals = ownership::plan::removals(observed);
         plan.events.extend((!removals.is_empty()).then(|| ownership::plan::warning(observed)));
         plan.independent.extend(removals);

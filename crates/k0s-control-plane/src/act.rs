@@ -41,7 +41,7 @@ pub async fn act(
         Action::Tunnel(action) => {
             return tunnel::act::act(controller, reconcile, (observed, cluster), action).await;
         }
-        Action::Recovery(action) => {
+        Action::Restore(action) => {
             return Box::pin(restore::act::act(controller, reconcile, (observed, cluster), *action)).await;
         }
         Action::WriteKeyring(change) => {

@@ -9,7 +9,7 @@ use crate::{restore, tunnel};
 pub enum Action {
     Keys(keys::Action),
     Tunnel(tunnel::stored::Action),
-    Recovery(restore::stored::Action),
+    Restore(restore::stored::Action),
     WriteKeyring(encryption::Change),
     /// Go on with this pass.
     RewriteSecrets(String),

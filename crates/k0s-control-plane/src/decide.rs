@@ -25,7 +25,7 @@ pub enum Step<'a> {
     /// Write this version into the spec.
     SetVersion(String),
     /// A restore holds everything else up.
-    Recovery(restore::Step),
+    Restore(restore::Step),
     /// So does the adoption of running controllers.
     Adoption(adoption::Step),
     GenerateCas,
@@ -52,7 +52,7 @@ pub enum Step<'a> {
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
 /// 5. The spec has no version: write one. A restart has succeeded: record it. Controllers run that we did not install: follow `adoption`. A Snapshot is
-///    being restored: follow `recovery`. A new cluster has no CAs: generate them. The keyring is due for a step:
+///    being restored: follow `restore`. A new cluster has no CAs: generate them. The keyring is due for a step:
 ///    write it.
 /// 6. A Machine has got no host: record what follows for its join (`hosts`) and for its successor (`placement`).
 /// 7. A controller is lost, and no Machine can be made from the spec: follow `repair`.
@@ -95,7 +95,7 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         return Step::Adoption(step);
     }
     if let Some(step) = Some(restore::decide(observed, facts)).filter(|step| step.holds(observed)) {
-        return Step::Recovery(step);
+        return Step::Restore(step);
     }
     if blocker.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;

@@ -10,31 +10,31 @@
 
 mod act;
 mod action;
-pub mod adoption;
-pub mod certificates;
+mod adoption;
+mod certificates;
 mod decide;
 mod desired;
-pub mod encryption;
-pub mod endpoint;
+mod encryption;
+mod endpoint;
 mod etcd;
 mod gauges;
-pub mod health;
+mod health;
 mod messages;
 mod observe;
 mod observed;
-pub mod ownership;
+mod ownership;
 mod plan;
-pub mod preflight;
-pub mod resources;
-pub mod restore;
+mod preflight;
+mod resources;
+mod restore;
 mod rollout;
 mod scaling;
-pub mod snapshot_gate;
+mod snapshot_gate;
 mod status;
 mod takeover;
 #[cfg(test)]
 mod tests;
-pub mod tunnel;
+mod tunnel;
 mod upkeep;
 
 use std::sync::Arc;
@@ -79,7 +79,7 @@ struct ControlPlanes {
     init_locks: Cache<()>,
     keys: Keys,
     secrets: Cache<workload::SecretFact>,
-    rewrites: encryption::Rewrites,
+    rewrites: ::encryption::Rewrites,
     content: rollout::observe::Watches,
     snapshots: Snapshots,
     etcd_image: String,
@@ -87,7 +87,7 @@ struct ControlPlanes {
     checked: etcd::observe::joins::Checked,
     expiries: gauges::Expiries,
     pushes: ConfigPushes,
-    monitors: health::Monitors,
+    monitors: ::health::Monitors,
     workloads: WorkloadClusters,
     wake: UnboundedSender<Key>,
 }
@@ -113,7 +113,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
         secrets: workload::secrets(&context),
-        rewrites: encryption::Rewrites::default(),
+        rewrites: ::encryption::Rewrites::default(),
         content: sources,
         snapshots,
         etcd_image,
@@ -121,7 +121,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         checked: etcd::observe::joins::Checked::default(),
         expiries: gauges::Expiries::register(context.metrics()),
         pushes: ConfigPushes::default(),
-        monitors: health::Monitors::new(&context, &workloads, wake.clone()),
+        monitors: ::health::Monitors::new(&context, &workloads, wake.clone()),
         workloads,
         wake,
     });

@@ -88,7 +88,7 @@ pub async fn observe(
         Box::pin(endpoint::observe::problem(controller, &observed, &cluster)).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
     adoption::observe::observe(controller, &mut observed, &key).await?;
-    observed.recovery = restore::observe::observe(controller, reconcile, &observed).await?;
+    observed.restore = restore::observe::observe(controller, reconcile, &observed).await?;
     Box::pin(joins::observe(controller, &mut observed, (&reconcile.key, &key))).await?;
     let facts = observed.facts();
     observed.lost_quorum = Box::pin(outage::lost_quorum(controller, &observed, &facts, &key)).await?;
@@ -98,7 +98,7 @@ pub async fn observe(
         observed.kubelets = Box::pin(read_kubelets(controller, &key)).await?;
     }
     let is_repairing = observed.errors.is_empty() && repair::recorded_size(&observed).is_some();
-    if step.needs_new_machine() || is_repairing || observed.recovery.record.run_in(Phase::Checked).is_some() {
+    if step.needs_new_machine() || is_repairing || observed.restore.record.run_in(Phase::Checked).is_some() {
         observed.missing = scaling::observe::missing_reference(controller, &observed).await?;
         observed.adoption.lacks_cluster_config =
             Box::pin(adoption::observe::lacks_cluster_config(controller, &observed, &key)).await?;

@@ -70,7 +70,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             plan.events.extend(adoption::events(observed, &facts, step));
             adoption::effects(observed, &facts, step)
         }
-        Step::Recovery(step) => restore::effects(observed, step),
+        Step::Restore(step) => restore::effects(observed, step),
         Step::TakeOver => takeover::effects(observed),
         Step::Wait(..) => Vec::new(),
     };
@@ -104,7 +104,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         // After the addresses, which the bootstrap provider reads as soon as it sees this.
         plan.independent.extend(resources::hand_over_config(observed));
     }
-    add_recovery(&mut plan, observed, &facts);
+    add_restore(&mut plan, observed, &facts);
     plan.events.extend(tunnel::route_event(observed));
     let warnings = label::warnings(observed)
         .chain(certificates::warning(observed))
@@ -166,7 +166,7 @@ fn add_encryption(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
 }
 
 /// The steps of a restore that hold nothing up, so that a Job which cannot be created delays no repair.
-fn add_recovery(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
+fn add_restore(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
     if facts.deleting || observed.is_paused() || observed.cluster.is_none() {
         return;
     }
@@ -205,7 +205,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
                 let kind = object.types.as_ref().map(|types| &types.kind);
                 observed.parts.iter().all(|part| Some(&part.id.resource.kind) != kind)
             });
-            let source = observed.awaits_founder().then_some(Action::Recovery(HandOver));
+            let source = observed.awaits_founder().then_some(Action::Restore(HandOver));
             record.into_iter().chain(source.map(Effect::Act)).chain(missing.map(Effect::create)).collect()
         }
         Step::EndCreation => vec![record(observed, &json!({ CREATING: null, REMEDIATION: null }))],

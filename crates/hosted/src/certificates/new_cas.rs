@@ -74,7 +74,7 @@ pub fn digests_due(
 ) -> Option<String> {
     let trusted = observed.control_plane.as_ref()?.annotation(TRUSTED_CAS)?;
     let is_due = hibernation::is_desired(observed)
-        && !observed.recovery.is_paused
+        && !observed.restore.is_paused
         && certificates.digest.as_deref() == Some(trusted)
         && !secrets_of_user(observed, desired).is_empty();
     let cas = is_due.then(|| desired.storage.cas())?.into_iter();

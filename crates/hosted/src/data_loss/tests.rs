@@ -181,7 +181,7 @@ fn a_stored_template_gets_the_guard_when_its_pods_start_anyway() {
 fn h164_a_fresh_start_keeps_the_snapshots_of_the_lost_data() {
     let request = snapshot_client::request("a", "daily", "one", api::snapshot::SCHEDULED);
     let mut observed = without_data(settled(ETCD));
-    observed.recovery.before.snapshots.push(request.try_parse().unwrap());
+    observed.restore.before.snapshots.push(request.try_parse().unwrap());
     let keeps = |effect: &String| effect.contains("k0smotron.io/keep\"");
     assert!(!effects(&plan(&observed)).iter().any(keeps));
     // The first effect, so that no failure lets the cluster start without it.

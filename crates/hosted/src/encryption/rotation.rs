@@ -55,7 +55,7 @@ pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
         servers: servers(observed),
         busy: busy.into_iter().find_map(|(applies, what)| applies.then_some(what)),
         data_may_be_old: !observed.has_served() || observed.quorum_recovery().is_some(),
-        snapshot: observed.recovery.pending.as_deref(),
+        snapshot: observed.restore.pending.as_deref(),
         progress: &observed.rewrite,
         now: observed.now,
     });

@@ -29,7 +29,7 @@ use crate::desired::Operator;
 use crate::endpoint::facts::routes::Routes;
 use crate::etcd::facts::MemberList;
 use crate::hosting_cluster::facts::Hosting;
-use crate::restore::facts::RecoveryFacts;
+use crate::restore::facts::RestoreFacts;
 use facts::{
     BudgetFact, ConfigMapFact, NodeFact, Object, PodFact, PvcFact, SecretFact, ServiceFact, StatefulSetFact,
 };
@@ -126,7 +126,10 @@ pub struct Observed {
     pub absent: Vec<(String, String)>,
     /// Snapshots and their Jobs.
     #[serde(skip)]
-    pub recovery: RecoveryFacts,
+    pub restore: RestoreFacts,
+    /// What is known of an etcd without a quorum.
+    #[serde(skip)]
+    pub quorum: crate::etcd::facts::QuorumFacts,
     /// `spec` has the recorded address in place of the user's, because pods get no new template.
     pub holds_address: bool,
     /// During the take-over of a control plane in a hosting cluster: its CA, if the kubeconfig here has the same one.

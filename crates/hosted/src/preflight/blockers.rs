@@ -81,7 +81,7 @@ impl Situation<'_> {
             }
             Blocker::ComponentsUnproven => self.halt().is_some(),
             Blocker::VolumeInUse => {
-                observed.recovery.pending.is_some() && pod_security::hands_over_sqlite(observed)
+                observed.restore.pending.is_some() && pod_security::hands_over_sqlite(observed)
             }
             Blocker::SurgeEnding => surge::check_ends(observed, self.template.as_ref()),
             Blocker::SecondPodUnsafe => database_in_pod::forbids_second_pod(observed),

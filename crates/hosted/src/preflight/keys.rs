@@ -39,5 +39,5 @@ pub fn allows(observed: &Observed, template: &Value) -> bool {
 /// Whether the keyring is not ready for the Snapshot that is being restored.
 pub fn lacks_restored_keys(observed: &Observed) -> bool {
     generation(observed).is_some()
-        && observed.keyring().is_none_or(|ring| !ring.is_ready_for(observed.recovery.keyring.as_ref()))
+        && observed.keyring().is_none_or(|ring| !ring.is_ready_for(observed.restore.keyring.as_ref()))
 }

@@ -10,7 +10,7 @@ use crate::situation::Situation;
 impl Situation<'_> {
     /// How an etcd without a quorum can restart, once its members have been asked.
     pub(crate) fn recovery_offer(&self) -> Option<RecoveryOffer> {
-        self.observed.recovery.quorum.answers.as_ref()?;
+        self.observed.quorum.answers.as_ref()?;
         survivor::offer(
             self.observed,
             self.membership.as_ref()?,

@@ -24,11 +24,9 @@ impl Reader<'_> {
         running.retain(|pod| pod.fact.running_since.is_some());
         if lacks_record {
             let lists = answers(&running, identity.as_ref(), Connection::known_members).await;
-            observed.recovery.quorum.views =
-                lists.into_iter().map(|(pod, list)| (pod, list.members)).collect();
+            observed.quorum.views = lists.into_iter().map(|(pod, list)| (pod, list.members)).collect();
         } else {
-            observed.recovery.quorum.answers =
-                Some(answers(&running, identity.as_ref(), Connection::progress).await);
+            observed.quorum.answers = Some(answers(&running, identity.as_ref(), Connection::progress).await);
         }
         Ok(())
     }

@@ -44,7 +44,7 @@ pub(crate) fn step(
             .map(|(set, recovery)| Effect::create(resources::pod(desired, name, &set.fact, &recovery))),
         QuorumStep::Withdraw => Some(annotate_cluster(observed, &json!({RECOVER_ETCD: null}))),
         QuorumStep::DeletePod(name) => {
-            let pod = observed.recovery.quorum.pods.iter().find(|pod| pod.name == *name);
+            let pod = observed.quorum.pods.iter().find(|pod| pod.name == *name);
             permit.zip(pod).map(|(permit, pod)| disrupt::delete_pod(permit, observed, pod))
         }
     };

@@ -39,12 +39,8 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     let step = |step| Some(Recovery { step: Some(DataStep::Quorum(Box::new(step))), ..Recovery::default() });
     let name = recovery.as_ref().and_then(|it| it.pod(&observed.names()));
     // One that is ending is of an attempt that was cancelled.
-    let (pod, former): (Vec<_>, Vec<_>) = observed
-        .recovery
-        .quorum
-        .pods
-        .iter()
-        .partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
+    let (pod, former): (Vec<_>, Vec<_>) =
+        observed.quorum.pods.iter().partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
     if let Some(pod) = former.iter().find(|pod| !pod.deleting) {
         return step(QuorumStep::DeletePod(pod.name.clone()));
     }

@@ -42,7 +42,7 @@ pub fn is_looked_for(observed: &Observed) -> bool {
 
 /// The offer, once the members have been asked. `blocker` is what the table of permits has against a recovery.
 pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {
-    let (answers, record) = (observed.recovery.quorum.answers.as_ref()?, etcd.record.as_ref()?);
+    let (answers, record) = (observed.quorum.answers.as_ref()?, etcd.record.as_ref()?);
     // A learner is never used, because it may not have received the data yet.
     let members: Vec<_> =
         record.members.iter().map(|it| finding(observed, etcd, &it.name, answers.get(&it.name))).collect();

@@ -37,7 +37,7 @@ fn without_quorum(spec: &str, revisions: &[(usize, i64)]) -> Observed {
     });
     let answer =
         |&(ordinal, revision)| (format!("kmc-one-etcd-{ordinal}"), Answer { revision, ..Answer::default() });
-    observed.recovery.quorum.answers = Some(revisions.iter().map(answer).collect());
+    observed.quorum.answers = Some(revisions.iter().map(answer).collect());
     observed
 }
 
@@ -58,12 +58,12 @@ fn stage(observed: &Observed) -> Option<Stage> {
 /// A recovery from the last member has begun, all pods have ended, and the pod with the check has this state.
 fn checking(pod: PodFact) -> Observed {
     let mut observed = reconciled(confirmed(without_quorum(ETCD, &[(2, 70)])));
-    observed.recovery.quorum.answers = None;
+    observed.quorum.answers = None;
     observed = reconciled(observed);
     observed.pods.clear();
     observed = reconciled(observed);
     observed.etcd_pods.clear();
-    observed.recovery.quorum.pods.push(named(&observed, "kmc-one-etcd-recovery-check", pod));
+    observed.quorum.pods.push(named(&observed, "kmc-one-etcd-recovery-check", pod));
     observed
 }
 
@@ -79,8 +79,8 @@ fn h124_the_most_advanced_member_with_a_volume_is_offered_and_nothing_begins_una
         .clone_from(&record.text());
     let found = offer(&observed);
     assert_eq!(found.survivor.as_deref(), Some("kmc-one-etcd-1"));
-    observed.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 91;
-    observed.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-3").unwrap().revision = 99;
+    observed.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 91;
+    observed.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-3").unwrap().revision = 99;
     assert_eq!(offer(&observed).survivor.as_deref(), Some("kmc-one-etcd-2"), "the fourth has no PVC");
     let problem = |ordinal: usize| found.members[ordinal].problem.clone().unwrap_or_default();
     assert!(problem(0).contains("may have newer data") && problem(4) == "its volume is lost", "{found:?}");
@@ -94,7 +94,7 @@ fn h124_a_confirmation_fits_only_the_data_that_was_shown() {
     let mut observed = confirmed(without_quorum(ETCD, &[(2, 70)]));
     assert!(plan(&observed).disruptive);
     assert_eq!(stage(&reconciled(observed.clone())), Some(Stage::Checking));
-    observed.recovery.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 71;
+    observed.quorum.answers.as_mut().unwrap().get_mut("kmc-one-etcd-2").unwrap().revision = 71;
     let observed = reconciled(observed);
     assert_eq!((stage(&observed), observed.metadata.annotations.get(RECOVER_ETCD)), (None, None));
 }
@@ -102,17 +102,14 @@ fn h124_a_confirmation_fits_only_the_data_that_was_shown() {
 #[test]
 fn h124_each_refusal_has_its_remedy_and_ends_a_confirmation() {
     fn answer(observed: &mut Observed) -> &mut Answer {
-        observed.recovery.quorum.answers.as_mut().unwrap().entry("kmc-one-etcd-2".into()).or_default()
+        observed.quorum.answers.as_mut().unwrap().entry("kmc-one-etcd-2".into()).or_default()
     }
     type Change = fn(&mut Observed);
     let cases: [(Change, &str); 7] = [
-        (|observed| observed.recovery.quorum.answers = Some([].into()), "nothing to recover from"),
+        (|observed| observed.quorum.answers = Some([].into()), "nothing to recover from"),
         (|observed| answer(observed).has_leader = true, "it has a quorum"),
         (|observed| answer(observed).has_corruption_alarm = true, "CORRUPT"),
-        (
-            |observed| observed.recovery = without_quorum(ETCD, &[(1, 1), (2, 70)]).recovery,
-            "check the network",
-        ),
+        (|observed| observed.quorum = without_quorum(ETCD, &[(1, 1), (2, 70)]).quorum, "check the network"),
         (|observed| observed.claims[0].deleting = true, "deleted PVCs would end"),
         (|observed| observed.spec.hibernate = Some(true), "end that first"),
         (
@@ -156,7 +153,7 @@ fn h126_a_check_that_fails_names_its_cause_and_can_be_cancelled() {
     observed.metadata.annotations.remove(RECOVER_ETCD);
     let mut observed = reconciled(observed);
     assert_eq!(effects(&plan(&observed))[1..], ["delete Pod kmc-one-etcd-recovery-check"]);
-    observed.recovery.quorum.pods.clear();
+    observed.quorum.pods.clear();
     assert_eq!((observed.etcd_record(), stage(&observed)), (settled(ETCD).etcd_record(), None));
     assert_eq!(applied(&observed, ("StatefulSet", "kmc-one-etcd"))["spec"]["replicas"], 3);
 }
@@ -165,7 +162,7 @@ fn h126_a_check_that_fails_names_its_cause_and_can_be_cancelled() {
 fn h126_after_the_check_there_is_no_way_back() {
     let mut observed = reconciled(checking(PodFact { ready_since: Some(noon()), ..PodFact::default() }));
     observed.metadata.annotations.remove(RECOVER_ETCD);
-    observed.recovery.quorum.pods.clear();
+    observed.quorum.pods.clear();
     assert!(effects(&plan(&observed))[1].contains("kmc-one-etcd-recovery-rewrite"));
     assert_eq!(stage(&reconciled(observed)), Some(Stage::Rewriting));
 }
@@ -193,14 +190,14 @@ fn on_kept_claims(spec: &str, kept: &[usize]) -> Observed {
         (pod.fact.ready_since, pod.created) = (None, Some(observed.now));
     }
     let last = format!("kmc-one-etcd-{}", kept.last().unwrap());
-    observed.recovery.quorum.views = [(last, three_members().members)].into();
+    observed.quorum.views = [(last, three_members().members)].into();
     observed
 }
 
 /// The problems of the members in the offer, once the last one has answered.
 fn problems(observed: Observed) -> Vec<String> {
     let (mut observed, lost) = (reconciled(observed), without_quorum(ETCD, &[(2, 70)]));
-    (observed.status.conditions, observed.recovery) = (lost.status.conditions, lost.recovery);
+    (observed.status.conditions, observed.quorum) = (lost.status.conditions, lost.quorum);
     let found = offer(&observed);
     assert_eq!(found.survivor.as_deref(), Some("kmc-one-etcd-2"));
     found.members.into_iter().filter_map(|it| it.problem).collect()

@@ -15,7 +15,7 @@ use crate::observed::facts::{ConfigMapFact, Object};
 
 /// The facts. All are empty for a cluster that has never had `spec.backup` or `spec.restore`.
 #[derive(Clone, Debug, Default)]
-pub struct RecoveryFacts {
+pub struct RestoreFacts {
     /// The Snapshots that the spec and the record name.
     pub snapshots: BTreeMap<String, Snapshot>,
     /// The name of the cluster's newest Snapshot.
@@ -43,8 +43,6 @@ pub struct RecoveryFacts {
     pub before: snapshot_client::before::Facts,
     /// The condition `BackupReady`.
     pub backup_ready: Option<Condition>,
-    /// What is known of an etcd without a quorum. That needs no `spec.backup`.
-    pub quorum: etcd::facts::QuorumFacts,
 }
 
 /// A Job.
@@ -79,7 +77,7 @@ impl Observed {
 
     /// The file of a Snapshot that is Ready.
     pub(crate) fn stored(&self, snapshot: &str) -> Option<&Stored> {
-        self.recovery.snapshots.get(snapshot)?.spec.stored.as_ref()
+        self.restore.snapshots.get(snapshot)?.spec.stored.as_ref()
     }
 
     /// The version of k0s in the Snapshot from which a new or moved cluster starts.

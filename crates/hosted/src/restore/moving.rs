@@ -13,7 +13,7 @@ use crate::rollout::rollback;
 
 /// Why a cluster with this record must not move.
 pub fn blocker(observed: &Observed, record: &DataRecord) -> Option<(Reason, String)> {
-    if let Some(secrets @ [_, ..]) = observed.recovery.unmovable.as_deref() {
+    if let Some(secrets @ [_, ..]) = observed.restore.unmovable.as_deref() {
         let (namespace, secrets) = (&observed.metadata.namespace, secrets.join(" "));
         let message = format!(
             "a move needs the Secrets of the backup: kubectl label secret -n {namespace} {secrets} {LABEL_MOVE}="

@@ -32,10 +32,10 @@ pub(crate) fn secrets_to_move(cluster: &HostedCluster, observed: &Observed) -> O
 }
 
 impl Reader<'_> {
-    pub(crate) async fn read_recovery(&self, observed: &mut Observed) -> anyhow::Result<()> {
+    pub(crate) async fn read_restore(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (snapshots, key) = (&self.hosted.management.snapshots, &self.reconcile.key);
         let data_id = observed.data_record().map(|record| record.id.clone());
-        observed.recovery.backup_ready =
+        observed.restore.backup_ready =
             snapshots.backup_ready(&*self.reconcile.object, data_id.as_deref()).await;
         if observed.data_record().is_none() && !inventory::needs_data_record(&observed.spec) {
             return Ok(());
@@ -50,21 +50,21 @@ impl Reader<'_> {
             match snapshots.get(self.reconcile, &name).await {
                 // A cluster that runs is maintained even if Snapshots cannot be read, which BackupReady reports.
                 Err(_) if record.phase == DataPhase::Serving => {}
-                found => observed.recovery.snapshots.extend(found?.map(|it| (name, it))),
+                found => observed.restore.snapshots.extend(found?.map(|it| (name, it))),
             }
         }
-        observed.recovery.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
-        observed.recovery.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
+        observed.restore.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
+        observed.restore.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
         let may_begin = request::keeps_down(observed);
-        let snapshot = asked.as_ref().and_then(|name| observed.recovery.snapshots.get(name));
-        observed.recovery.has_twin =
+        let snapshot = asked.as_ref().and_then(|name| observed.restore.snapshots.get(name));
+        observed.restore.has_twin =
             asked.filter(|_| may_begin).and_then(|name| observed.stored(&name)).is_some_and(|stored| {
                 let records = self.hosted.data_records(&stored.data_id);
                 records.iter().any(|map| observed.data_map().is_none_or(|own| own.uid != map.uid()))
                     || snapshot.is_some_and(|it| self.hosted.has_distant_twin(key, it))
             });
         let missing_right = self.read_rights(observed).await;
-        if !observed.recovery.jobs_are_forbidden {
+        if !observed.restore.jobs_are_forbidden {
             self.read_jobs(observed).await?;
         }
         self.read_move(observed).await?;
@@ -72,9 +72,9 @@ impl Reader<'_> {
         if let Some(name) = target.filter(|name| observed.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
             let opened = missing_right.map_or(opened, Err);
-            observed.recovery.keyring =
+            observed.restore.keyring =
                 opened.as_ref().ok().and_then(|it| Some(it.keyring.as_ref()?.fact().clone()));
-            observed.recovery.keys = Some(opened.map(|opened| {
+            observed.restore.keys = Some(opened.map(|opened| {
                 let digest = |ca: &String| Some((ca.clone(), sealed_digest(&opened.keys, ca)?));
                 opened.keys.cluster.keys().filter_map(digest).collect()
             }));
@@ -84,7 +84,7 @@ impl Reader<'_> {
 
     pub(crate) async fn read_before(&self, observed: &mut Observed) {
         let snapshots = &self.hosted.management.snapshots;
-        observed.recovery.before =
+        observed.restore.before =
             snapshots.before(&*self.reconcile.object, observed.spec.backup.as_ref()).await;
     }
 
@@ -94,7 +94,7 @@ impl Reader<'_> {
         };
         let waits = observed.keyring().is_some_and(rotates) || pod_security::hands_over_sqlite(observed);
         if waits && (observed.spec.backup.is_some() || observed.data_record().is_some()) {
-            observed.recovery.pending =
+            observed.restore.pending =
                 self.hosted.management.snapshots.pending(self.reconcile, &self.reconcile.key.name).await?;
         }
         Ok(())
@@ -108,8 +108,8 @@ impl Reader<'_> {
             request::target(observed)?;
             return snapshots.missing_right_to_restore(&observed.metadata.namespace).await;
         };
-        observed.recovery.jobs_are_forbidden = true;
-        if let Some(condition) = &mut observed.recovery.backup_ready {
+        observed.restore.jobs_are_forbidden = true;
+        if let Some(condition) = &mut observed.restore.backup_ready {
             *condition = Condition::new(backup_ready::TYPE, false, backup_ready::SNAPSHOTS_UNAVAILABLE, &why);
         }
         Some(why)
@@ -124,7 +124,7 @@ impl Reader<'_> {
             let failed_since = matches!(job.outcome, Outcome::Failed(_))
                 .then(|| known.get(&job.uid).copied().unwrap_or(observed.now));
             failed.extend(failed_since.map(|since| (job.uid.clone(), since)));
-            observed.recovery.jobs.push(JobFact { name, uid: job.uid, outcome: job.outcome, failed_since });
+            observed.restore.jobs.push(JobFact { name, uid: job.uid, outcome: job.outcome, failed_since });
         }
         self.remember(|memory| memory.failed_jobs = failed);
         Ok(())
@@ -133,7 +133,7 @@ impl Reader<'_> {
     async fn read_move(&self, observed: &mut Observed) -> anyhow::Result<()> {
         let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
         let Some(names) = secrets_to_move(&self.reconcile.object, observed) else { return Ok(()) };
-        let unmovable = observed.recovery.unmovable.insert(Vec::new());
+        let unmovable = observed.restore.unmovable.insert(Vec::new());
         for name in names {
             let found = Api::<Secret>::namespaced(client.clone(), namespace).get_metadata_opt(&name).await?;
             unmovable.extend(found.is_none_or(|it| !it.labels().contains_key(LABEL_MOVE)).then_some(name));
@@ -145,7 +145,7 @@ impl Reader<'_> {
         if let Some(name) = observed.metadata.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
             let cluster =
                 Api::<cluster_api::Cluster>::namespaced(client.clone(), namespace).get_opt(name).await?;
-            observed.recovery.is_paused = cluster.is_some_and(|it| it.spec.paused == Some(true));
+            observed.restore.is_paused = cluster.is_some_and(|it| it.spec.paused == Some(true));
         }
         Ok(())
     }

@@ -147,7 +147,7 @@ impl Rules<'_> {
         let saves = observed.spec.backup.is_some()
             && is_readable
             && !is_futile
-            && !observed.recovery.jobs_are_forbidden;
+            && !observed.restore.jobs_are_forbidden;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },
@@ -182,7 +182,7 @@ impl Rules<'_> {
         let go_on =
             |phase, final_snapshot| Recovery::record(DataRecord { phase, final_snapshot, ..record.clone() });
         let Some(name) = &record.final_snapshot else { return go_on(DataPhase::Stopped, None) };
-        let snapshot = observed.recovery.snapshots.get(name);
+        let snapshot = observed.restore.snapshots.get(name);
         if snapshot.is_some() && !observed.pods.is_empty() {
             // Somebody has started an API server since.
             return go_on(DataPhase::Stopping, Some(self.new_name()));
@@ -277,7 +277,7 @@ impl Rules<'_> {
 
     /// The Job that has checked a Snapshot. It stays until the record says so, or the check would run again.
     fn finished_check(self, snapshot: &str) -> Option<DesiredJob> {
-        let job = self.observed.recovery.jobs.first()?;
+        let job = self.observed.restore.jobs.first()?;
         Some(DesiredJob { name: job.name.clone(), snapshot: snapshot.to_owned(), fills: false })
     }
 

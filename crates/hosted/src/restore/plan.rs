@@ -135,7 +135,7 @@ pub(crate) fn accompany(
 ) {
     if !observed.former.is_empty()
         || !observed.foreign.is_empty()
-        || observed.recovery.is_paused
+        || observed.restore.is_paused
         || matches!(step, Step::Recover(_) | Step::TakeBack | Step::StartEmpty)
     {
         return;
@@ -146,11 +146,11 @@ pub(crate) fn accompany(
         return;
     };
     plan.independent.extend(change(observed, record));
-    if observed.recovery.jobs_are_forbidden {
+    if observed.restore.jobs_are_forbidden {
         // Roles in a hosting cluster are not watched.
         plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
     }
-    let jobs = &observed.recovery.jobs;
+    let jobs = &observed.restore.jobs;
     let others = jobs.iter().filter(|job| recovery.job.as_ref().is_none_or(|it| it.name != job.name));
     plan.independent
         .extend(others.map(|job| Effect::Act(Action::RemoveJob(job.name.clone(), job.uid.clone()))));

@@ -21,7 +21,7 @@ impl Rules<'_> {
     pub(crate) fn unless_checked(self, snapshot: &str) -> Option<Recovery> {
         let Self { observed, desired, record, .. } = self;
         let Some(stored) = observed.stored(snapshot) else {
-            let why = match observed.recovery.snapshots.get(snapshot).map(api::Snapshot::failure) {
+            let why = match observed.restore.snapshots.get(snapshot).map(api::Snapshot::failure) {
                 Some(Some(_)) => {
                     return Some(self.failure(snapshot, "it has failed; choose one that is Ready"));
                 }
@@ -73,7 +73,7 @@ impl Rules<'_> {
             // A copy keeps an id of its own, or its retention would delete the Snapshots of the original.
             if request::is_copy(self.observed, snapshot) {
                 record.copy_of = Some(stored.data_id.clone());
-            } else if !self.observed.recovery.has_twin {
+            } else if !self.observed.restore.has_twin {
                 record.id.clone_from(&stored.data_id);
             }
         }
@@ -165,7 +165,7 @@ impl Rules<'_> {
         let suffix = format!("{}-{}", if fills { "restore" } else { "check" }, &inputs[..8]);
         let name = job_name(&self.desired.names.control_plane(), &suffix);
         let running = |what: &str| Recovery::report(reason, format!("Snapshot {snapshot}: {what}"));
-        let job = self.observed.recovery.jobs.iter().find(|job| job.name == name);
+        let job = self.observed.restore.jobs.iter().find(|job| job.name == name);
         let state = match job.map(|job| (&job.outcome, job.failed_since)) {
             None => running(&format!("Job {name} is being created")),
             Some((Outcome::Done(_), _)) => return None,

@@ -56,7 +56,7 @@ pub fn is_copy(observed: &Observed, snapshot: &str) -> bool {
 /// The Snapshot in the spec, if it has its confirmation or needs none.
 pub fn confirmed(observed: &Observed) -> Option<&str> {
     observed.spec.snapshot_to_restore().filter(|snapshot| {
-        (is_for_new_cluster(observed) && !observed.recovery.has_twin)
+        (is_for_new_cluster(observed) && !observed.restore.has_twin)
             || observed.metadata.annotations.get(REINITIALIZE) == Some(&confirmation(observed, snapshot))
             || is_confirmed_as_copy(observed, snapshot)
     })
@@ -140,8 +140,8 @@ pub fn fit(observed: &Observed, desired: &Desired<'_>, stored: &Stored, is_copy:
             "it was taken from a control plane on machines; restore it into a K0sControlPlane".to_owned()
         );
     }
-    let keys = observed.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
-    let (generation, sealed) = (keys::generation(observed), observed.recovery.keyring.as_ref());
+    let keys = observed.restore.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
+    let (generation, sealed) = (keys::generation(observed), observed.restore.keyring.as_ref());
     if let Some(why) = encryption::misfit(&observed.metadata.name, generation, keys::found(observed), sealed)
     {
         return Err(why);

@@ -42,7 +42,7 @@ pub(crate) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
             }
         } else if cause.is_some() && condition.reason == certificates_available::CREATING {
             "the CAs come with the restore".clone_into(&mut condition.message);
-        } else if let Some(newest) = observed.recovery.newest.as_ref().filter(|_| is_lost) {
+        } else if let Some(newest) = observed.restore.newest.as_ref().filter(|_| is_lost) {
             let how = match request::database(observed) {
                 Ok(_) => format!(
                     "kubectl k0smotron restore {} -n {} --from {newest}",
@@ -64,9 +64,8 @@ pub(crate) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
             condition.message = format!("{}{separator}{offer}", condition.message);
         }
     }
-    conditions.extend(
-        [restoring, movable(situation), observed.recovery.backup_ready.clone()].into_iter().flatten(),
-    );
+    conditions
+        .extend([restoring, movable(situation), observed.restore.backup_ready.clone()].into_iter().flatten());
     status
 }
 
@@ -84,7 +83,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
     let moved_with =
         observed.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&observed.metadata));
     // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
-    let passed_over = observed.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
+    let passed_over = observed.restore.passed_over.as_ref().filter(|_| moved_with.is_none());
     let newer = passed_over.map_or_default(|it| format!("{it}; "));
     let keys = if observed.spec.own_encryption_flag()
         && observed.data_record().is_none_or(|it| it.restored.as_deref() != asked)
@@ -99,7 +98,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
     let mut how = |snapshot| {
         let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
         let plain = request::confirmation(observed, snapshot);
-        if !(request::is_for_new_cluster(observed) && observed.recovery.has_twin)
+        if !(request::is_for_new_cluster(observed) && observed.restore.has_twin)
             || request::is_copy(observed, snapshot)
         {
             return set(offered.confirmation.insert(plain));
@@ -183,7 +182,7 @@ fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
 }
 
 fn movable(Situation { observed, recovery, .. }: &Situation<'_>) -> Option<Condition> {
-    observed.recovery.unmovable.as_ref()?;
+    observed.restore.unmovable.as_ref()?;
     let Some((reason, message)) = moving::blocker(observed, observed.data_record()?) else {
         let message = format!(
             "Snapshot {} has all data; clusterctl move --to-directory makes a copy, so never wake both",

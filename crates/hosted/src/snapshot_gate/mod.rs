@@ -40,7 +40,7 @@ pub fn gate(observed: &Observed) -> Gate<'_> {
         annotations: &observed.metadata.annotations,
         created: observed.created,
         conditions: &observed.status.conditions,
-        facts: &observed.recovery.before,
+        facts: &observed.restore.before,
         now: observed.now,
     }
 }
@@ -147,7 +147,7 @@ pub fn used_skip(observed: &Observed) -> Option<String> {
 fn deletes_unsaved_data(observed: &Observed) -> bool {
     let last =
         observed.data_record().and_then(|it| it.final_snapshot.as_ref()).filter(|_| observed.pods.is_empty());
-    let mut stored = observed.recovery.before.snapshots.iter().filter(|it| it.spec.stored.is_some());
+    let mut stored = observed.restore.before.snapshots.iter().filter(|it| it.spec.stored.is_some());
     let is_saved = last.is_some_and(|name| stored.any(|it| it.metadata.name.as_ref() == Some(name)))
         || matches!(observed.data_phase(), DataPhase::Replacing | DataPhase::Starting);
     observed.has_finalizer && !observed.orphans() && !is_saved

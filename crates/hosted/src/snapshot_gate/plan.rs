@@ -39,7 +39,7 @@ fn keep_all(observed: &Observed) -> impl Iterator<Item = Effect<Action>> {
     let may_expire = |it: &&Snapshot| {
         it.trigger().is_some() && it.failure().is_none() && !it.annotations().contains_key(KEEP)
     };
-    observed.recovery.before.snapshots.iter().filter(may_expire).map(|it| {
+    observed.restore.before.snapshots.iter().filter(may_expire).map(|it| {
         let what = ObjectId::of::<Snapshot>(&observed.metadata.namespace, &it.name_any());
         annotate(what, &it.uid().unwrap_or_default(), &json!({KEEP: "true"}))
     })

@@ -23,9 +23,9 @@ fn h122_a_deletion_waits_only_while_a_snapshot_is_possible_and_would_save_someth
     let applies_record = |it: &Effect<_>| matches!(it, Effect::Apply(map) if map.metadata.name.as_deref() == Some("kmc-one-data"));
     assert!(plan(&just_set).independent.iter().any(applies_record));
     let changes: [fn(&mut Observed); _] = [
-        |observed| observed.recovery.before.namespace_ends = true,
-        |observed| observed.recovery.before.is_disposable = true,
-        |observed| observed.recovery.before.is_refused = true,
+        |observed| observed.restore.before.namespace_ends = true,
+        |observed| observed.restore.before.is_disposable = true,
+        |observed| observed.restore.before.is_refused = true,
         |observed| observed.etcd.as_mut().unwrap().deleting = true,
         |observed| observed.etcd.as_mut().unwrap().fact.replicas = 0,
         |observed| observed.spec.storage = serde_json::from_str(r#"{"type": "nats"}"#).unwrap(),

@@ -95,7 +95,7 @@ fn c80_an_interrupted_adoption_continues() {
 fn c80_no_ca_and_no_machine_is_created_while_the_machines_are_missing() {
     let mut observed = with_controllers(0);
     annotate(&mut observed, REPORT);
-    assert!(objects::desired_keys(&observed, observed.cluster.as_ref().unwrap()).in_use);
+    assert!(resources::desired_keys(&observed, observed.cluster.as_ref().unwrap()).in_use);
     assert!(
         matches!(&plan(&observed).effects[..], [Effect::Patch { patch, .. }] if patch["metadata"]["annotations"][ADOPT] == "true")
     );

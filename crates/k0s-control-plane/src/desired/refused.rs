@@ -23,7 +23,7 @@ pub fn impossible_change(observed: &Observed) -> Option<String> {
 /// replacement has joined.
 pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
     // The first controller of a restore joins nobody, so it may also undo an upgrade.
-    if observed.recovery.record.run_in(restore::stored::Phase::Checked).is_some() {
+    if observed.restore.record.run_in(restore::stored::Phase::Checked).is_some() {
         return None;
     }
     let target = &observed.desired.as_ref()?.version;

@@ -3,7 +3,7 @@
 pub mod facts;
 pub mod observe;
 #[cfg(test)]
-mod tests;
+pub mod tests;
 
 use std::time::Duration;
 
@@ -99,7 +99,7 @@ fn loses_data(observed: &Observed) -> bool {
 }
 
 fn phase(observed: &Observed) -> Option<Phase> {
-    observed.recovery.record.run.as_ref().map(|run| run.phase)
+    observed.restore.record.run.as_ref().map(|run| run.phase)
 }
 
 fn start(observed: &Observed) -> Option<Start> {

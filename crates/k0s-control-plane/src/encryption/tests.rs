@@ -183,7 +183,7 @@ fn a_key_writes_only_when_every_controller_is_known_to_have_it() {
         |it| it.machines.truncate(2),
         |it| it.keyring.rendered = [("m1".into(), "old".into())].into(),
         |it| it.keyring.snapshot = Some("s".into()),
-        |it| it.recovery.record.run = Some(restore::stored::Run::default()),
+        |it| it.restore.record.run = Some(restore::stored::Run::default()),
     ];
     for (at, incident) in incidents.iter().enumerate() {
         let mut observed = ready.clone();

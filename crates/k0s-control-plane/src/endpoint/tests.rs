@@ -39,7 +39,7 @@ fn moving(count: usize) -> Observed {
 }
 
 fn route(observed: &Observed) -> Option<String> {
-    let plain = objects::desired_keys(observed, observed.cluster.as_ref().unwrap());
+    let plain = resources::desired_keys(observed, observed.cluster.as_ref().unwrap());
     endpoint::kubeconfig(observed, plain).route.map(|it| it.server)
 }
 

@@ -21,7 +21,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
     };
     let message = match step {
         Step::Wait(reason, message) => return (*reason, message.clone()),
-        Step::Recovery(step) => {
+        Step::Restore(step) => {
             let message = restore::status::condition(observed, step).map(|it| it.message);
             return (reasons::WAITING_FOR_RESTORE, message.unwrap_or_default());
         }

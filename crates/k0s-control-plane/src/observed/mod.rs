@@ -54,7 +54,7 @@ pub struct Observed {
     pub adoption: adoption::facts::Facts,
     pub joins: etcd::facts::Facts,
     pub content: Content,
-    pub recovery: restore::stored::Facts,
+    pub restore: restore::stored::Facts,
     pub before: snapshot_client::before::Facts,
     pub tunnel: tunnel::stored::Facts,
     pub template: Result<Template, String>,
@@ -87,7 +87,7 @@ impl Observed {
     /// Before anything else is read.
     pub fn new(object: Arc<K0sControlPlane>, now: Timestamp) -> Self {
         Self {
-            recovery: restore::stored::Facts::of(&object),
+            restore: restore::stored::Facts::of(&object),
             object,
             errors: Vec::new(),
             now,

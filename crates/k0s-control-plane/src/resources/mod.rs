@@ -126,7 +126,7 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     set(annotations, FIXED, refused::fixed(spec.storage(), &desired.config).to_string());
     set(annotations, CREATED_FROM, up_to_date::created_from(observed));
     let remediation = observed.object.annotations().get(ANNOTATION_REMEDIATION_IN_PROGRESS).cloned();
-    let restore = observed.recovery.record.run.as_ref().filter(|_| observed.awaits_founder());
+    let restore = observed.restore.record.run.as_ref().filter(|_| observed.awaits_founder());
     let records = config_records(&spec.k0s_config_spec).into_iter().chain([
         (ANNOTATION_REMEDIATION_FOR, remediation),
         (RESTORES_FROM, restore.map(|run| run.secret(&observed.object))),

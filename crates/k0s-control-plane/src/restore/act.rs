@@ -34,7 +34,7 @@ pub async fn act(
     (observed, cluster): (&Observed, &Cluster),
     action: Action,
 ) -> anyhow::Result<bool> {
-    let (own, object, client) = (&observed.recovery, &*observed.object, &controller.client);
+    let (own, object, client) = (&observed.restore, &*observed.object, &controller.client);
     let (run, namespace) = (own.record.run.as_ref().context("no restore runs")?, observed.namespace());
     let source =
         || async { controller.snapshots.open(namespace, &run.snapshot).await?.map_err(anyhow::Error::msg) };

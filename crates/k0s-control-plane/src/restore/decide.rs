@@ -46,7 +46,7 @@ pub enum Step {
 impl Step {
     /// Whether the rules for members must wait. A cluster that serves is repaired as usual until its Snapshot is checked.
     pub fn holds(&self, observed: &Observed) -> bool {
-        match observed.recovery.record.run.as_ref().map(|run| run.phase) {
+        match observed.restore.record.run.as_ref().map(|run| run.phase) {
             Some(Phase::Checked | Phase::Releasing | Phase::Founding) => *self != Self::Found,
             _ => is_new(observed) && observed.object.spec.snapshot_to_restore().is_some(),
         }
@@ -64,7 +64,7 @@ impl Step {
 /// 6. It has started: delete the objects of former controllers, before anybody joins.
 /// 7. Delete the copy. A failure of that is only reported, but a session is waited for briefly.
 pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
-    let own = &observed.recovery;
+    let own = &observed.restore;
     if let Some(why) = &own.unreadable {
         return Step::Refuse(format!(
             "the annotation {RECORD} cannot be read ({why}); remove it together with {REINITIALIZE}"
@@ -110,7 +110,7 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
 /// The value of the annotation that confirms the next restore of this Snapshot.
 pub fn confirmation(observed: &Observed, snapshot: &str) -> String {
     let uid = observed.object.uid().unwrap_or_default();
-    api::restore::confirmation(&uid, snapshot, observed.recovery.record.restores)
+    api::restore::confirmation(&uid, snapshot, observed.restore.record.restores)
 }
 
 pub fn is_new(observed: &Observed) -> bool {
@@ -124,7 +124,7 @@ fn is_confirmed(observed: &Observed, id: &str) -> bool {
 fn request(observed: &Observed) -> Option<Run> {
     let snapshot = observed.object.spec.snapshot_to_restore()?;
     let id = confirmation(observed, snapshot);
-    (is_confirmed(observed, &id) || (is_new(observed) && !observed.recovery.has_original)).then(|| Run {
+    (is_confirmed(observed, &id) || (is_new(observed) && !observed.restore.has_original)).then(|| Run {
         snapshot: snapshot.to_owned(),
         id,
         ..Run::default()
@@ -133,7 +133,7 @@ fn request(observed: &Observed) -> Option<Run> {
 
 /// Rule 1. The Snapshot of a past restore may be gone or outdated by now, which is no problem.
 pub fn begin(observed: &Observed) -> Step {
-    let (own, asked) = (&observed.recovery, request(observed));
+    let (own, asked) = (&observed.restore, request(observed));
     let name = observed.object.spec.snapshot_to_restore();
     if name.is_none() || (asked.is_none() && own.record.restored.as_deref() == name) {
         return Step::Idle;
@@ -153,7 +153,7 @@ pub fn begin(observed: &Observed) -> Step {
 }
 
 fn refusal(observed: &Observed) -> Option<Step> {
-    let own = &observed.recovery;
+    let own = &observed.restore;
     let desired = observed.object.spec.key_generation();
     let keys =
         encryption::misfit(observed.cluster_name(), desired, observed.keyring.found(), own.sealed.as_ref());
@@ -163,7 +163,7 @@ fn refusal(observed: &Observed) -> Option<Step> {
 /// Rule 3.
 fn check(observed: &Observed, run: &Run) -> Step {
     let pauses = run.retry.is_some_and(|at| observed.now < at);
-    match observed.recovery.copy.as_ref().map(|job| &job.outcome) {
+    match observed.restore.copy.as_ref().map(|job| &job.outcome) {
         Some(Outcome::Done(report)) => Step::RecordCopy(report.sha256.clone()),
         Some(Outcome::Running { message, .. }) => Step::WaitForCopy(message.clone()),
         Some(Outcome::Failed(_)) if pauses => Step::RemoveCopyJob,
@@ -174,7 +174,7 @@ fn check(observed: &Observed, run: &Run) -> Step {
 }
 
 fn prepare(observed: &Observed) -> Option<Step> {
-    refusal(observed).or_else(|| observed.recovery.lacks_keys.then_some(Step::RestoreKeys))
+    refusal(observed).or_else(|| observed.restore.lacks_keys.then_some(Step::RestoreKeys))
 }
 
 /// Rule 4. Without Machines there is nothing to lose.
@@ -190,7 +190,7 @@ fn commit(observed: &Observed, facts: &membership::Facts) -> Step {
 /// Rule 5. An invalid spec creates no Machine.
 fn found(observed: &Observed) -> Step {
     let is_ready =
-        observed.keyring.ring().is_some_and(|it| it.is_ready_for(observed.recovery.sealed.as_ref()));
+        observed.keyring.ring().is_some_and(|it| it.is_ready_for(observed.restore.sealed.as_ref()));
     if is_ready || observed.key_generation().is_none() { Step::Found } else { Step::RestoreKeyring }
 }
 

@@ -19,9 +19,9 @@ const REQUEUE_AFTER: Duration = Duration::from_secs(15);
 const RETRY: SignedDuration = SignedDuration::from_mins(2);
 
 pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<action::Action>> {
-    let mut record = observed.recovery.record.clone();
+    let mut record = observed.restore.record.clone();
     let run = record.run.take().unwrap_or_default();
-    let act = |action| Effect::Act(action::Action::Recovery(action));
+    let act = |action| Effect::Act(action::Action::Restore(action));
     let write = |record: RestoreRecord, run: Option<Run>| {
         let mut annotations = json!({ RECORD: json!(RestoreRecord { run, ..record }).to_string() });
         if *step == Step::Enter(Phase::Founding) {
@@ -74,6 +74,6 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<action::Action>> 
 }
 
 pub fn next(observed: &Observed) -> Requeue {
-    let own = &observed.recovery;
+    let own = &observed.restore;
     if own.record.run.is_some() || own.has_original { Requeue::In(REQUEUE_AFTER) } else { Requeue::OnChange }
 }

@@ -27,7 +27,7 @@ pub fn condition(observed: &Observed, step: &Step) -> Option<Condition> {
             condition.message
         );
     }
-    if let Some(warning) = &observed.recovery.passed_over {
+    if let Some(warning) = &observed.restore.passed_over {
         condition.message = format!("{warning}; {}", condition.message);
     }
     Some(condition)
@@ -51,7 +51,7 @@ pub fn status(observed: &Observed, step: &Step) -> Option<RestoreStatus> {
 
 /// `offered` gets the confirmation that the message offers.
 fn of_step(observed: &Observed, step: &Step, offered: &mut Option<String>) -> Option<Condition> {
-    let run = observed.recovery.record.run.as_ref();
+    let run = observed.restore.record.run.as_ref();
     if let Some(run) = run.filter(|run| run.phase != Phase::Discarding) {
         return Some(under_way(observed, run, step, offered));
     }
@@ -66,7 +66,7 @@ fn of_step(observed: &Observed, step: &Step, offered: &mut Option<String>) -> Op
                 "Snapshot {name} is missing or not stored yet; apply its manifest, or correct spec.restore.snapshot"
             ),
         ),
-        _ if observed.recovery.record.restored.as_deref() == Some(name) => idle(
+        _ if observed.restore.record.restored.as_deref() == Some(name) => idle(
             reasons::RESTORED,
             format!(
                 "Snapshot {name} was restored{}; to restore it again, {}",
@@ -143,7 +143,7 @@ fn annotate(observed: &Observed, snapshot: &str, offered: &mut Option<String>) -
 }
 
 fn cautions(observed: &Observed) -> String {
-    let own = &observed.recovery;
+    let own = &observed.restore;
     let is_reused =
         |host: &String| observed.machines.iter().any(|it| it.addresses().any(|it| it.address == *host));
     let hosts: Vec<_> = own.record.hosts.iter().filter(|host| !is_reused(host)).cloned().collect();
@@ -159,7 +159,7 @@ fn cautions(observed: &Observed) -> String {
 
 /// How to get the data back, if there is a Snapshot.
 pub fn advice(observed: &Observed) -> Option<String> {
-    let newest = observed.recovery.newest.as_ref()?;
+    let newest = observed.restore.newest.as_ref()?;
     let (name, at) = (newest.name_any(), newest.time());
     Some(format!(
         "if all controllers are lost for good, restore the newest Snapshot ({name}, taken at {at:.0}) with \

@@ -138,7 +138,7 @@ impl Facts {
 impl Observed {
     /// Whether the first controller of a restore has yet to start. The rules for a new cluster apply until then.
     pub fn awaits_founder(&self) -> bool {
-        self.recovery.record.run_in(Phase::Founding).is_some() && self.voters().next().is_none()
+        self.restore.record.run_in(Phase::Founding).is_some() && self.voters().next().is_none()
     }
 }
 

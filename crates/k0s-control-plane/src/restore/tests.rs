@@ -1,5 +1,6 @@
 //! Restores of a Snapshot.
 
+use crate::encryption::tests as security;
 use api::backup::REINITIALIZE;
 use api::records::CLUSTER_ID;
 use api::records::founder::RESTORES_FROM;
@@ -24,9 +25,9 @@ fn asking(controllers: usize) -> Observed {
         "apiVersion": "k0smotron.io/v1beta2", "kind": "Snapshot", "metadata": {"name": "s"},
         "spec": {"clusterName": "c", "stored": stored},
     });
-    observed.recovery.named = Some(from_value(snapshot).unwrap());
+    observed.restore.named = Some(from_value(snapshot).unwrap());
     if controllers == 0 {
-        observed.recovery.lacks_keys = true;
+        observed.restore.lacks_keys = true;
         observed.keys.action = Some(keys::Action::GenerateCas(Purpose::ALL.into()));
     } else {
         observed.cluster.as_mut().unwrap().annotations_mut().insert(CLUSTER_ID.into(), "id".into());
@@ -50,7 +51,7 @@ fn confirm(observed: &mut Observed) {
 
 /// Stores the record until that stays the same, and returns the actions on the way.
 fn advance(observed: &mut Observed) -> Vec<Action> {
-    let (plan, before) = (plan(observed), observed.recovery.record.clone());
+    let (plan, before) = (plan(observed), observed.restore.record.clone());
     let mut actions = Vec::new();
     for effect in plan.effects.iter().chain(&plan.independent) {
         match effect {
@@ -59,12 +60,12 @@ fn advance(observed: &mut Observed) -> Vec<Action> {
             {
                 annotate(observed, RECORD, text);
             }
-            Effect::Act(action::Action::Recovery(action)) => actions.push(*action),
+            Effect::Act(action::Action::Restore(action)) => actions.push(*action),
             _ => {}
         }
     }
-    observed.recovery.record = RestoreRecord::of(&observed.object).unwrap();
-    if observed.recovery.record != before {
+    observed.restore.record = RestoreRecord::of(&observed.object).unwrap();
+    if observed.restore.record != before {
         actions.extend(advance(observed));
     }
     actions
@@ -76,9 +77,9 @@ fn job(observed: &Observed, outcome: Outcome) -> JobState {
 
 fn copy(observed: &mut Observed, outcome: Outcome) {
     assert_eq!(advance(observed), [Action::StartCopy]);
-    observed.recovery.copy = Some(job(observed, outcome));
+    observed.restore.copy = Some(job(observed, outcome));
     assert_eq!(advance(observed), [Action::RemoveCopyJob]);
-    observed.recovery.copy = None;
+    observed.restore.copy = None;
 }
 
 fn checked() -> Observed {
@@ -120,14 +121,14 @@ fn i31_backup_and_an_unconfirmed_restore_change_nothing() {
 #[test]
 fn i31_a_new_cluster_never_starts_empty_and_gets_its_keys_after_the_check() {
     let mut observed = asking(0);
-    let named = observed.recovery.named.take();
+    let named = observed.restore.named.take();
     assert_eq!((&*restoring(&observed).0, plan(&observed).effects.len()), ("WaitingForSnapshot", 0));
-    (observed.recovery.named, observed.recovery.has_original) = (named, true);
+    (observed.restore.named, observed.restore.has_original) = (named, true);
     assert_eq!((&*restoring(&observed).0, plan(&observed).effects.len()), ("ConfirmationNeeded", 0));
-    observed.recovery.has_original = false;
+    observed.restore.has_original = false;
     copy(&mut observed, Outcome::Done(Report::default()));
     assert_eq!(advance(&mut observed), [Action::RestoreKeys]);
-    (observed.recovery.lacks_keys, observed.keys.action) = (false, None);
+    (observed.restore.lacks_keys, observed.keys.action) = (false, None);
     assert_eq!(advance(&mut observed), [Action::HandOver]);
 }
 
@@ -139,7 +140,7 @@ fn a_snapshot_that_does_not_fit_is_refused_before_it_is_confirmed() {
         (Stored { etcd_prefix: Some("c".into()), ..Stored::default() }, "hosted"),
     ] {
         let mut observed = asking(3);
-        observed.recovery.named.as_mut().unwrap().spec.stored = Some(stored);
+        observed.restore.named.as_mut().unwrap().spec.stored = Some(stored);
         let (reason, message) = restoring(&observed);
         assert!(reason == "Refused" && message.contains(text), "{message}");
     }
@@ -168,7 +169,7 @@ fn i31_machines_are_released_only_when_all_are_deleted_and_a_new_one_can_follow(
     let mut cancelled = observed.clone();
     annotate(&mut cancelled, REINITIALIZE, "");
     advance(&mut cancelled);
-    assert!(cancelled.recovery.record.run_in(Phase::Discarding).is_some());
+    assert!(cancelled.restore.record.run_in(Phase::Discarding).is_some());
 
     advance(&mut observed);
     annotate(&mut observed, REINITIALIZE, "");
@@ -180,7 +181,7 @@ fn i31_machines_are_released_only_when_all_are_deleted_and_a_new_one_can_follow(
 fn i31_only_the_first_controller_restores_and_only_once() {
     let mut observed = founding();
     let restores = |observed: &Observed| {
-        objects::of_machine(observed, &observed.facts(), "m").unwrap()[2]
+        resources::of_machine(observed, &observed.facts(), "m").unwrap()[2]
             .annotations()
             .contains_key(RESTORES_FROM)
     };
@@ -190,8 +191,7 @@ fn i31_only_the_first_controller_restores_and_only_once() {
     assert!(!restores(&observed));
     assert_eq!(advance(&mut observed), [Action::Tidy, Action::StartDiscard]);
 
-    observed.recovery.discard =
-        Some(job(&observed, Outcome::Failed(Failure::new(Cause::AccessDenied, "no"))));
+    observed.restore.discard = Some(job(&observed, Outcome::Failed(Failure::new(Cause::AccessDenied, "no"))));
     assert!(plan(&observed).events.iter().any(|it| it.reason == "TemporaryCopyLeft"));
     assert_eq!(advance(&mut observed), [Action::RemoveRemains]);
 
@@ -217,7 +217,7 @@ fn a_restore_whose_founder_fails_can_start_over() {
     let mut observed = founding();
     confirm(&mut observed);
     assert_eq!(advance(&mut observed), [Action::StartDiscard]);
-    observed.recovery.discard = Some(job(&observed, Outcome::Done(Report::default())));
+    observed.restore.discard = Some(job(&observed, Outcome::Done(Report::default())));
     assert_eq!(advance(&mut observed), [Action::RemoveRemains, Action::StartCopy]);
 }
 
@@ -225,10 +225,10 @@ fn a_restore_whose_founder_fails_can_start_over() {
 fn a_short_outage_of_the_sts_leaves_no_copy_and_a_long_one_ends_the_restore() {
     let mut observed = founding();
     confirm(&mut observed);
-    (observed.recovery.inaccessible, observed.recovery.lacks_session) = (Some("no answer".into()), true);
+    (observed.restore.inaccessible, observed.restore.lacks_session) = (Some("no answer".into()), true);
     assert!(advance(&mut observed).is_empty());
     let mut answered = observed.clone();
-    (answered.recovery.inaccessible, answered.recovery.lacks_session) = (None, false);
+    (answered.restore.inaccessible, answered.restore.lacks_session) = (None, false);
     assert_eq!(advance(&mut answered), [Action::StartDiscard]);
     observed.now += jiff::SignedDuration::from_mins(2);
     assert!(plan(&observed).events.iter().any(|it| it.reason == "TemporaryCopyLeft"));
@@ -238,8 +238,7 @@ fn a_short_outage_of_the_sts_leaves_no_copy_and_a_long_one_ends_the_restore() {
 #[test]
 fn lost_controllers_name_the_newest_snapshot() {
     let mut observed = asking(3);
-    (observed.recovery.newest, observed.workload) =
-        (observed.recovery.named.clone(), Reach::No("down".into()));
+    (observed.restore.newest, observed.workload) = (observed.restore.named.clone(), Reach::No("down".into()));
     for step in ["ConnectionDown", "AllControllersLost"] {
         let plan = plan(&observed);
         assert!(plan.step == step && plan.message.contains("restore c -n ns --from s"), "{}", plan.message);
@@ -252,14 +251,14 @@ fn a_damaged_record_does_not_revive_an_old_confirmation() {
     for text in ["{", r#"{"run":{"snapshot":"../s","id":"a"}}"#] {
         let mut observed = founding();
         annotate(&mut observed, RECORD, text);
-        observed.recovery =
-            stored::Facts { named: observed.recovery.named, ..stored::Facts::of(&observed.object) };
+        observed.restore =
+            stored::Facts { named: observed.restore.named, ..stored::Facts::of(&observed.object) };
         assert_eq!(restoring(&observed).0, "Refused");
     }
 }
 
 fn seal(observed: &mut Observed) {
-    observed.recovery.sealed =
+    observed.restore.sealed =
         Some(pki::KeyringFact { names: vec!["sealed".into()], ..pki::KeyringFact::default() });
 }
 
@@ -273,7 +272,7 @@ fn the_keyring_gets_the_sealed_keys_while_no_machine_exists_even_if_it_was_lost(
         seal(&mut observed);
         delete(&mut observed, 3);
         assert!(
-            advance(&mut observed).is_empty() && observed.recovery.record.run_in(Phase::Releasing).is_some()
+            advance(&mut observed).is_empty() && observed.restore.record.run_in(Phase::Releasing).is_some()
         );
         observed.machines.clear();
         assert_eq!(advance(&mut observed), [Action::RestoreKeyring]);
@@ -289,7 +288,7 @@ fn a_new_cluster_needs_the_field_for_an_encrypted_snapshot_and_generates_no_key(
     assert!(advance(&mut observed).is_empty() && restoring(&observed).1.contains("keyGeneration: 1"));
     edit(&mut observed, security::generation(1));
     copy(&mut observed, Outcome::Done(Report::default()));
-    (observed.recovery.lacks_keys, observed.keys.action) = (false, None);
+    (observed.restore.lacks_keys, observed.keys.action) = (false, None);
     assert_eq!(advance(&mut observed), [Action::RestoreKeyring]);
 }
 

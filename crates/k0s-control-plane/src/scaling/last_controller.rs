@@ -23,7 +23,7 @@ pub fn effects(observed: &Observed, machine: &OwnMachine) -> Vec<Effect<Action>>
         && !observed.is_deleting()
         && !machine.is_remote()
         && !is_discarded(machine)
-        && observed.recovery.record.run_in(Phase::Checked).is_none();
+        && observed.restore.record.run_in(Phase::Checked).is_none();
     let staying = observed.joined().filter(|it| !it.object.is_deleting() && !it.is_host_gone());
     let is_only = keeps_host && staying.map(OwnMachine::name).eq([machine.name()]);
     let label = |what: ObjectId, uid: String, is_there: bool, is_desired: bool| {

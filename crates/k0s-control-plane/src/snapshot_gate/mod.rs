@@ -59,7 +59,7 @@ pub fn use_up_skip(observed: &Observed) -> Option<Effect<Action>> {
 /// An upgrade has begun once a Machine has the new minor version. A restore starts from a Snapshot anyway.
 fn upgrade(observed: &Observed) -> Option<Wait> {
     let (spec, to) = (&observed.object.spec, minor(&observed.desired.as_ref()?.version));
-    let is_restoring = observed.recovery.record.run_in(Phase::Checked).is_some();
+    let is_restoring = observed.restore.record.run_in(Phase::Checked).is_some();
     if newest(observed)? >= to || observed.joined().next().is_none() || is_restoring {
         return None;
     }

@@ -92,7 +92,7 @@ impl Report<'_> {
         all.extend(placement::condition(observed, facts));
         let restoring = observed.cluster.as_ref().map(|_| restore::decide(observed, facts));
         all.extend(restoring.and_then(|step| restore::status::condition(observed, &step)));
-        all.extend(observed.recovery.backup_ready.clone());
+        all.extend(observed.restore.backup_ready.clone());
         all.extend(observed.cluster.as_ref().and_then(|_| encryption::next(observed, facts).condition()));
         all
     }

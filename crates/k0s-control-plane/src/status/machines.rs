@@ -1,12 +1,12 @@
 //! Our conditions on the Machines.
 
+use ::health::{Component, State};
 use api::reasons::machine::{
     api_server_healthy as health, owner_remediated as remediated, scheduler_healthy as scheduler,
     up_to_date as current,
 };
 use cluster_api::conditions::{self, HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
 use cluster_api::{Machine, MachineDeprecated};
-use health::{Component, State};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use kube::ResourceExt;
 use membership::{Cause, Controller, MachineFact, Role};

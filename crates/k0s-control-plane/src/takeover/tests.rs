@@ -81,7 +81,8 @@ fn with_kept_tunnel() -> Observed {
     const RECORD: &str = r#"{"serverAddress":"10.0.0.1","serverNodePort":31700,"tunnelingNodePort":31443,"mode":"proxy","forManagers":true}"#;
     let spec = json!({"args": ["--enable-worker"], "tunneling": {"enabled": true, "mode": "proxy"}});
     let mut observed = with_spec(3, json!({ "k0sConfigSpec": spec }));
-    let meta = json!({"annotations": {KEPT: RECORD}, "ownerReferences": [objects::as_controller(&observed)]});
+    let meta =
+        json!({"annotations": {KEPT: RECORD}, "ownerReferences": [resources::as_controller(&observed)]});
     let meta = from_value(meta).unwrap();
     observed.tunnel.secret = Some(entry(&meta, SecretFact::default()));
     observed.tunnel.server = Some(entry(&meta, true));
@@ -94,7 +95,7 @@ fn t24_only_the_kubeconfig_of_a_kept_tunnel_is_renewed_even_while_a_change_is_re
     assert_eq!((tunnel::effects(&observed), tunnel::blocker(&observed)), (vec![], None));
     edit(&mut observed, json!({"k0sConfigSpec": {"tunneling": {"tunnelingNodePort": 32000}}}));
     assert!(tunnel::blocker(&observed).unwrap().ends_with("set it back to 31443"));
-    let plain = objects::desired_keys(&observed, observed.cluster.as_ref().unwrap());
+    let plain = resources::desired_keys(&observed, observed.cluster.as_ref().unwrap());
     let route = tunnel::for_users(&observed, plain).unwrap().route.unwrap();
     assert_eq!(
         json!(route),

@@ -4,29 +4,29 @@ mod layers;
 pub mod providers;
 mod stored_formats;
 
-use std::sync::Arc;
+pub(crate) use std::sync::Arc;
 
-use api::K0sControlPlaneSpec;
-use api::records::JOINED_AT;
-use cluster_api::Machine;
-use k0s::{ControlNodeFact, Controllers, LeaseFact, Liveness, MemberFact};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use kube::ResourceExt;
-use kube::api::{ApiResource, GroupVersionKind, ObjectMeta};
-use reconcile::{Effect, Entry, Owned};
-use serde_json::{Value, from_value, json};
-use workload::Reach;
+pub(crate) use api::K0sControlPlaneSpec;
+pub(crate) use api::records::JOINED_AT;
+pub(crate) use cluster_api::Machine;
+pub(crate) use k0s::{ControlNodeFact, Controllers, LeaseFact, Liveness, MemberFact};
+pub(crate) use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+pub(crate) use kube::ResourceExt;
+pub(crate) use kube::api::{ApiResource, GroupVersionKind, ObjectMeta};
+pub(crate) use reconcile::{Effect, Entry, Owned};
+pub(crate) use serde_json::{Value, from_value, json};
+pub(crate) use workload::Reach;
 
-use crate::observed::{
+pub(crate) use crate::observed::{
     self, Desired, FINALIZER, GROUP, KIND, Observed, OwnMachine, Template, annotations, kept,
 };
-use crate::plan::plan;
-use crate::{action, resources};
+pub(crate) use crate::plan::plan;
+pub(crate) use crate::{action, resources};
 
 pub(crate) const CREATED: &str = "2026-01-01T00:00:00Z";
-const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
+pub(crate) const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
 
-fn entry<F>(meta: &ObjectMeta, fact: F) -> Arc<Entry<F>> {
+pub(crate) fn entry<F>(meta: &ObjectMeta, fact: F) -> Arc<Entry<F>> {
     Arc::new(Entry::new(meta, Owned::default(), fact))
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn with_spec(count: usize, change: Value) -> Observed {
 }
 
 #[test]
-fn the_name_of_a_machine_is_recorded_first_and_the_machine_is_created_last() {
+pub(crate) fn the_name_of_a_machine_is_recorded_first_and_the_machine_is_created_last() {
     let plan = plan(&with_controllers(1));
     let [Effect::Patch { patch, .. }, Effect::Create(clone), Effect::Create(config), Effect::Create(machine)] =
         &plan.effects[..]
@@ -156,7 +156,7 @@ fn the_name_of_a_machine_is_recorded_first_and_the_machine_is_created_last() {
 }
 
 #[test]
-fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
+pub(crate) fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
     let kine = json!({"storage": {"type": "kine", "kine": {"dataSource": "postgres://db"}}});
     for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}}), json!({"api": {"k0sApiPort": 9444}})] {
         let mut observed = with_controllers(1);
@@ -169,7 +169,7 @@ fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
 }
 
 #[test]
-fn the_version_that_runs_decides_how_a_member_leaves() {
+pub(crate) fn the_version_that_runs_decides_how_a_member_leaves() {
     let mut observed = with_controllers(2);
     edit(&mut observed, json!({"replicas": 1}));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
@@ -191,7 +191,7 @@ pub(crate) fn delete_first(observed: &mut Observed) {
 }
 
 #[test]
-fn a_member_leaves_after_the_hooks_of_others() {
+pub(crate) fn a_member_leaves_after_the_hooks_of_others() {
     let mut observed = with_controllers(3);
     delete_first(&mut observed);
     assert_eq!(plan(&observed).effects, [Effect::Act(action::Action::SetLeave("m0".into(), true))]);
@@ -201,7 +201,7 @@ fn a_member_leaves_after_the_hooks_of_others() {
 }
 
 #[test]
-fn a_machine_of_another_owner_stops_everything_and_one_without_is_adopted() {
+pub(crate) fn a_machine_of_another_owner_stops_everything_and_one_without_is_adopted() {
     let mut observed = with_controllers(2);
     observed.others.push(observed.machines.remove(0).object);
     assert_eq!(plan(&observed).step, "MixedManagement");
@@ -210,7 +210,7 @@ fn a_machine_of_another_owner_stops_everything_and_one_without_is_adopted() {
 }
 
 #[test]
-fn machines_stay_if_the_control_plane_is_deleted_without_its_dependents() {
+pub(crate) fn machines_stay_if_the_control_plane_is_deleted_without_its_dependents() {
     let mut observed = with_controllers(3);
     Arc::make_mut(&mut observed.object).metadata.deletion_timestamp = Some(Time(observed.now));
     assert_eq!(plan(&observed).effects.len(), 6);
@@ -218,12 +218,12 @@ fn machines_stay_if_the_control_plane_is_deleted_without_its_dependents() {
     assert_eq!(plan(&observed).effects, [Effect::RemoveFinalizer]);
 }
 
-fn is_available(observed: &Observed) -> bool {
+pub(crate) fn is_available(observed: &Observed) -> bool {
     plan(observed).conditions[0].status == true.into()
 }
 
 #[test]
-fn a_single_controller_is_available_with_a_member_and_without_a_lease() {
+pub(crate) fn a_single_controller_is_available_with_a_member_and_without_a_lease() {
     let mut observed = with_controllers(1);
     edit(&mut observed, json!({"replicas": 1, "k0sConfigSpec": {"args": ["--single"]}}));
     Arc::make_mut(observed.machines[0].config.as_mut().unwrap()).fact.storage = k0s::Storage::Single;
@@ -234,7 +234,7 @@ fn a_single_controller_is_available_with_a_member_and_without_a_lease() {
 }
 
 #[test]
-fn a_control_plane_stays_available_while_one_of_two_members_leaves() {
+pub(crate) fn a_control_plane_stays_available_while_one_of_two_members_leaves() {
     let mut observed = with_controllers(2);
     shown(&mut observed).leases[1].liveness = Liveness::Stale;
     assert!(!is_available(&observed));
@@ -243,7 +243,7 @@ fn a_control_plane_stays_available_while_one_of_two_members_leaves() {
 }
 
 #[test]
-fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
+pub(crate) fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
     let mut observed = with_controllers(2);
     let now = observed.now;
     shown(&mut observed).members.as_mut().unwrap().pop();
@@ -257,7 +257,7 @@ fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
 }
 
 #[test]
-fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
+pub(crate) fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
     let pushes =
         |observed: &Observed| plan(observed).independent.contains(&Effect::Act(action::Action::PushConfig));
     let mut observed = with_controllers(3);
@@ -267,7 +267,7 @@ fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
 }
 
 #[test]
-fn no_controller_is_started_on_another_database() {
+pub(crate) fn no_controller_is_started_on_another_database() {
     let kine = |source| json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"type": "kine", "kine": {"dataSource": source}}}}}});
     let mut observed = with_controllers(1);
     edit(&mut observed, kine("postgres://user:old@db/one"));
@@ -290,7 +290,7 @@ fn no_controller_is_started_on_another_database() {
 }
 
 #[test]
-fn a_machine_whose_remote_machine_is_gone_cannot_join_but_one_that_is_unknown_may() {
+pub(crate) fn a_machine_whose_remote_machine_is_gone_cannot_join_but_one_that_is_unknown_may() {
     let mut observed = with_controllers(1);
     machine(&mut observed, 0).spec.bootstrap.data_secret_name = Some("m0".into());
     observed.machines[0].infrastructure = None;
@@ -300,7 +300,7 @@ fn a_machine_whose_remote_machine_is_gone_cannot_join_but_one_that_is_unknown_ma
 }
 
 #[test]
-fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
+pub(crate) fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
     let mut observed = with_controllers(1);
     Arc::make_mut(&mut observed.object).annotations_mut().insert(annotations::CREATING.into(), "m@0".into());
     let id = reconcile::ObjectId::of::<api::K0sControllerConfig>("ns", "m");
@@ -314,7 +314,7 @@ fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
 }
 
 #[test]
-fn a_host_without_an_etcd_member_leaves_at_shutdown_whatever_the_spec_says_now() {
+pub(crate) fn a_host_without_an_etcd_member_leaves_at_shutdown_whatever_the_spec_says_now() {
     let mut observed = with_controllers(3);
     observed.machines.iter_mut().for_each(|machine| machine.config = None);
     edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"type": "kine"}}}}}));
@@ -332,7 +332,7 @@ fn a_host_without_an_etcd_member_leaves_at_shutdown_whatever_the_spec_says_now()
 }
 
 #[test]
-fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
+pub(crate) fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
     let mut observed = with_controllers(2);
     let (now, long_ago) = (observed.now, "2026-01-01T00:00:00Z");
     shown(&mut observed).members.as_mut().unwrap().pop();
@@ -356,7 +356,7 @@ fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
 }
 
 #[test]
-fn after_a_start_of_the_manager_a_dead_controller_holds_back_the_status_only_for_two_renewals() {
+pub(crate) fn after_a_start_of_the_manager_a_dead_controller_holds_back_the_status_only_for_two_renewals() {
     let mut observed = with_controllers(3);
     shown(&mut observed).leases[1].liveness = Liveness::Unknown;
     assert!(plan(&observed).status.is_none());
@@ -366,7 +366,7 @@ fn after_a_start_of_the_manager_a_dead_controller_holds_back_the_status_only_for
 }
 
 #[test]
-fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer() {
+pub(crate) fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer() {
     let mut observed = with_controllers(2);
     machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
     observed.workload = Reach::No("timeout".into());
@@ -374,7 +374,7 @@ fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer()
 }
 
 #[test]
-fn h43_a_cluster_that_does_not_answer_gets_a_warning_only_if_that_lasts() {
+pub(crate) fn h43_a_cluster_that_does_not_answer_gets_a_warning_only_if_that_lasts() {
     let mut observed = with_controllers(3);
     observed.workload = Reach::No("timeout".into());
     let warnings =
@@ -383,7 +383,7 @@ fn h43_a_cluster_that_does_not_answer_gets_a_warning_only_if_that_lasts() {
 }
 
 #[test]
-fn h43_an_incomplete_etcd_member_is_no_fault_in_the_first_minute() {
+pub(crate) fn h43_an_incomplete_etcd_member_is_no_fault_in_the_first_minute() {
     for (seconds, reason) in [(5, "WaitingForJoin"), (60, "MachineHeld")] {
         let mut observed = with_controllers(2);
         let joined = observed.now - jiff::SignedDuration::from_secs(seconds);
@@ -395,7 +395,7 @@ fn h43_an_incomplete_etcd_member_is_no_fault_in_the_first_minute() {
 }
 
 #[test]
-fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
+pub(crate) fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
     let mut observed = with_controllers(0);
     let storage = json!({"etcd": {"extraArgs": {"data-dir": "/mnt/etcd"}}});
     edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": storage}}}}));
@@ -405,7 +405,7 @@ fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
 }
 
 #[test]
-fn a_configuration_that_is_too_large_is_named_and_does_not_prevent_the_deletion() {
+pub(crate) fn a_configuration_that_is_too_large_is_named_and_does_not_prevent_the_deletion() {
     let mut object = json!({"metadata": {"name": "a"}, "spec": K0sControlPlaneSpec::default()});
     object["spec"]["k0sConfigSpec"]["k0s"] = json!({"spec": vec![0; 5000]});
     let read = |object: &Value| reconcile::typed::<api::K0sControlPlane>(from_value(object.clone()).unwrap());
@@ -418,7 +418,7 @@ fn a_configuration_that_is_too_large_is_named_and_does_not_prevent_the_deletion(
 }
 
 #[test]
-fn r48_a_machine_counts_in_the_failure_domain_of_its_host() {
+pub(crate) fn r48_a_machine_counts_in_the_failure_domain_of_its_host() {
     let mut observed = with_controllers(1);
     let [.., mut first] =
         resources::of_machine(&with_controllers(0), &with_controllers(0).facts(), "m0").unwrap();

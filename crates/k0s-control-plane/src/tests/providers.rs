@@ -29,7 +29,7 @@ fn recent(count: usize) -> Observed {
 
 /// The spec of the next K0sControllerConfig.
 pub fn next_config(observed: &Observed) -> Value {
-    objects::of_machine(observed, &observed.facts(), "new").unwrap()[1].data["spec"].clone()
+    resources::of_machine(observed, &observed.facts(), "new").unwrap()[1].data["spec"].clone()
 }
 
 pub fn next_api(observed: &Observed) -> Value {
@@ -37,7 +37,7 @@ pub fn next_api(observed: &Observed) -> Value {
 }
 
 fn next_labels(observed: &Observed) -> [String; 3] {
-    objects::of_machine(observed, &observed.facts(), "new").unwrap().map(|it| it.labels()[LABEL].clone())
+    resources::of_machine(observed, &observed.facts(), "new").unwrap().map(|it| it.labels()[LABEL].clone())
 }
 
 pub fn warning(observed: &Observed, reason: &str) -> Option<String> {
@@ -187,7 +187,7 @@ fn i21_neither_an_update_of_k0s_nor_one_of_the_manager_replaces_a_machine() {
     );
     assert_eq!(plan(&observed).step, "Settled");
     assert_eq!(next_api(&observed), json!({"externalAddress": "lb"}));
-    let [.., later] = objects::of_machine(&observed, &observed.facts(), "new").unwrap();
+    let [.., later] = resources::of_machine(&observed, &observed.facts(), "new").unwrap();
     assert!(!later.annotations().contains_key(ENDPOINT_SETTINGS));
     assert!(warning(&observed, "EndpointPortMismatch").unwrap().contains("\"lb:443\""));
 }
@@ -337,7 +337,7 @@ fn a_joiner_that_fails_its_health_check_goes_when_its_time_is_over() {
 fn a_new_machine_controls_its_config_without_waiting_for_cluster_api() {
     let owners = |change: fn(&mut Machine, &mut ObjectMeta)| {
         let mut observed = with_controllers(1);
-        let [_, config, _] = objects::of_machine(&observed, &observed.facts(), "m0").unwrap();
+        let [_, config, _] = resources::of_machine(&observed, &observed.facts(), "m0").unwrap();
         let mut meta = config.metadata.clone();
         change(machine(&mut observed, 0), &mut meta);
         observed.machines[0].config = Some(entry(&meta, kept::config(config).unwrap()));

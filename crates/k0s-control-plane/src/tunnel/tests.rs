@@ -60,7 +60,7 @@ fn settle(observed: &mut Observed) {
 /// Replaces the Machines by three that are made from the present spec.
 fn replace_machines(observed: &mut Observed) {
     for at in 0..3 {
-        let [.., new] = objects::of_machine(observed, &observed.facts(), &format!("m{at}")).unwrap();
+        let [.., new] = resources::of_machine(observed, &observed.facts(), &format!("m{at}")).unwrap();
         let annotations = machine(observed, at).annotations_mut();
         annotations.remove(TUNNEL);
         annotations.extend(new.annotations().clone());
@@ -198,7 +198,10 @@ fn c46_the_kubeconfig_of_cluster_api_keeps_the_way_that_has_answered_first() {
     let desired = |observed: &mut Observed, annotations| {
         observed.tunnel.kubeconfig =
             Some(entry(&ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
-        tunnel::for_cluster_api(observed, objects::desired_keys(observed, observed.cluster.as_ref().unwrap()))
+        tunnel::for_cluster_api(
+            observed,
+            resources::desired_keys(observed, observed.cluster.as_ref().unwrap()),
+        )
     };
     let direct = desired(&mut observed, None);
     let answer = std::mem::replace(&mut observed.workload, Reach::No(String::new()));
@@ -226,7 +229,7 @@ fn the_name_of_the_kubeconfig_of_another_cluster_is_given_up() {
         |observed: &Observed| tunnel::effects(observed).iter().any(|it| matches!(it, Effect::Delete { .. }));
     assert!(!deletes(&observed));
     observed.tunnel.taken_words.push("proxy");
-    let plain = objects::desired_keys(&observed, observed.cluster.as_ref().unwrap());
+    let plain = resources::desired_keys(&observed, observed.cluster.as_ref().unwrap());
     assert_eq!(tunnel::for_users(&observed, plain).unwrap().kubeconfig_secrets(), ["c-proxied-kubeconfig"]);
     assert!(deletes(&observed));
 }

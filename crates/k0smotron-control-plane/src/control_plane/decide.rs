@@ -1,7 +1,7 @@
 //! What to do about a K0smotronControlPlane: the rules, in their order.
 
-use super::from_go;
 use super::observe::Observed;
+use super::take_over;
 
 /// The decision of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,7 +73,7 @@ pub fn decide(observed: &Observed) -> Step {
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
         Some(hosted) if !(hosted.ours || (hosted.ownerless && has_declared)) => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,
-        Some(_) if from_go::blocker(observed).is_some() => Step::LeaveAlone,
+        Some(_) if take_over::blocker(observed).is_some() => Step::LeaveAlone,
         _ => Step::Declare,
     }
 }

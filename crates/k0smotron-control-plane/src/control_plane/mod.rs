@@ -8,16 +8,16 @@
 //! that, their `k0smotron.io` Cluster, and Machines and MachinePools, because the deletion and the move of a control plane
 //! depend on its workers.
 
-mod before;
 mod decide;
-mod from_go;
 mod infrastructure;
 mod objects;
 mod observe;
 mod plan;
 mod ranges;
-mod recovery;
+mod restore;
+mod snapshot_gate;
 mod status;
+mod take_over;
 
 #[cfg(test)]
 mod tests;
@@ -46,7 +46,7 @@ pub(crate) struct ControlPlanes {
     client: kube::Client,
     clusters: Cache<Cluster>,
     hosted: Cache<HostedCluster>,
-    machines: Cache<recovery::MachineFact>,
+    machines: Cache<restore::MachineFact>,
     machine_pools: Cache<()>,
     infrastructure: Referred<InfrastructureCluster>,
 }
@@ -58,7 +58,7 @@ pub async fn run(context: Context, concurrency: usize) {
         client: context.client().clone(),
         clusters: context.typed(""),
         hosted: context.typed(""),
-        machines: context.cache(ApiResource::erase::<Machine>(&()), "", recovery::machine),
+        machines: context.cache(ApiResource::erase::<Machine>(&()), "", restore::machine),
         machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
         infrastructure: Referred::new(&context, |object| Ok(InfrastructureCluster::of(&object.data))),
     });

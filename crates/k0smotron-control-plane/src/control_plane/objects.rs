@@ -24,7 +24,7 @@ pub fn spec(observed: &Observed) -> HostedControlPlaneSpec {
     if let Some(address) = observed.pinned_address() {
         spec.external_address = Some(address.to_owned());
     }
-    super::from_go::keep_address(observed, &mut spec);
+    super::take_over::keep_address(observed, &mut spec);
     spec
 }
 
@@ -59,7 +59,7 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
 
 /// Whether an annotation must hold back `clusterctl move`.
 pub fn blocks_move(observed: &Observed) -> bool {
-    keeps_data_here(observed) && !super::recovery::record_guards_move(observed)
+    keeps_data_here(observed) && !super::restore::record_guards_move(observed)
 }
 
 /// Whether the data is in volumes of this management cluster, and not in an external database or another cluster.

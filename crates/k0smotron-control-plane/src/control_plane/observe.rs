@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use api::K0smotronControlPlane;
 use api::backup::{Backup, REINITIALIZE, REPLACE_CAS, SKIP_SNAPSHOT};
 use api::hosted::former_service_annotations;
-use api::hosted::{
-    HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
-};
+use api::hosted::{HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus};
 use cluster_api::cluster::{ApiEndpoint, ClusterNetwork};
 use cluster_api::contract::{Contract, InfrastructureCluster};
 use cluster_api::names::{ANNOTATION_MANAGED_BY, FINALIZER_ORPHAN, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
@@ -18,8 +17,8 @@ use kube::ResourceExt;
 use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
-use super::from_go::{self, GoFacts};
-use super::recovery::MachineFact;
+use super::restore::MachineFact;
+use super::take_over::{self, GoFacts};
 use super::{ControlPlanes, KIND};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
@@ -80,7 +79,7 @@ impl Observed {
         let endpoint = self.hosted.as_ref()?.status.endpoint.as_ref()?;
         // Go may have chosen another name of the same Service.
         let of_go =
-            self.cluster.as_ref().filter(|_| from_go::is_kept(self)).and_then(|it| it.endpoint.clone());
+            self.cluster.as_ref().filter(|_| take_over::is_kept(self)).and_then(|it| it.endpoint.clone());
         of_go.or_else(|| Some(ApiEndpoint { host: endpoint.host.clone(), port: endpoint.port }))
     }
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
-use super::{before, from_go, objects, ranges, status};
+use super::{objects, ranges, snapshot_gate, status, take_over};
 
 /// Reasons of `Reconciled` that a healthy cluster has for a while, when it is created or gets another host name.
 const PASSING: [cluster_api::Reason; 4] = [
@@ -33,7 +33,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     let conditions = status::conditions(observed, &step);
     let mut events: Vec<Event> = Vec::new();
     if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE)
-        && !from_go::is_first_look(observed)
+        && !take_over::is_first_look(observed)
     {
         events.push(Event::of(available, false));
     }
@@ -60,7 +60,9 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
             events.extend(ranges::warnings(observed));
             declare(observed, &mut events)
         }
-        Step::WaitForHostedGone | Step::WaitForFormerHosted => Vec::from_iter(before::pass_on(observed)),
+        Step::WaitForHostedGone | Step::WaitForFormerHosted => {
+            Vec::from_iter(snapshot_gate::pass_on(observed))
+        }
         Step::WaitForWorkers { .. }
         | Step::WaitForCluster
         | Step::RejectForeign
@@ -109,7 +111,7 @@ fn delete_hosted(observed: &Observed) -> Vec<Effect> {
     }
     let differs = patch != json!({});
     let patch = differs.then(|| Effect::Patch { what: what.clone(), guard: Guard::Uid(uid.clone()), patch });
-    patch.into_iter().chain(before::pass_on(observed)).chain([Effect::Delete { what, uid }]).collect()
+    patch.into_iter().chain(snapshot_gate::pass_on(observed)).chain([Effect::Delete { what, uid }]).collect()
 }
 
 /// The finalizer first, then the `k0smotron.io` Cluster.
@@ -121,9 +123,9 @@ fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
         );
         events.push(Event::warning(events::REPLICAS_RESTORED, message));
     }
-    let cluster = observed.cluster.as_ref().filter(|_| !from_go::skips_apply(observed));
+    let cluster = observed.cluster.as_ref().filter(|_| !take_over::skips_apply(observed));
     let hosted = cluster.map(|cluster| apply(objects::hosted(observed, cluster), events));
-    [Effect::AddFinalizer].into_iter().chain(from_go::effects(observed)).chain(hosted.flatten()).collect()
+    [Effect::AddFinalizer].into_iter().chain(take_over::effects(observed)).chain(hosted.flatten()).collect()
 }
 
 /// Writes the endpoint to the infrastructure object and to the Cluster (K-25).
@@ -144,7 +146,7 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     let uid = workload_cluster_uid(observed).or_else(|| cluster.id.as_ref()?.strip_prefix("kube-system:"));
     let is_published = cluster.endpoint.is_some()
         && uid == cluster.id.as_ref().and_then(|id| id.strip_prefix("kube-system:"));
-    if !(from_go::is_kept(observed) && is_published) {
+    if !(take_over::is_kept(observed) && is_published) {
         effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
     }
     if cluster.endpoint.as_ref() != Some(&endpoint) {

@@ -17,7 +17,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::{before, infrastructure, ranges, recovery};
+use super::{infrastructure, ranges, restore, snapshot_gate};
 
 impl Step {
     /// The reason of the condition that reports it. Its name is also that of the step in logs and metrics.
@@ -48,7 +48,7 @@ impl Step {
             Self::DeleteHosted => format!("Deleting k0smotron.io Cluster {cluster}"),
             Self::WaitForHostedGone => format!(
                 "Waiting for k0smotron.io Cluster {cluster} to be deleted{}",
-                before::detail(observed)
+                snapshot_gate::detail(observed)
             ),
             Self::WaitForCluster => "Waiting for a Cluster that refers to this control plane".into(),
             Self::RejectForeign => format!(
@@ -58,7 +58,7 @@ impl Step {
             Self::WaitForFormerHosted => {
                 format!(
                     "Waiting for the former k0smotron.io Cluster {cluster} to be deleted{}",
-                    before::detail(observed)
+                    snapshot_gate::detail(observed)
                 )
             }
             Self::WaitForRestore => format!(
@@ -66,7 +66,7 @@ impl Step {
                  annotation {} from Cluster {cluster}",
                 api::records::CLUSTER_ID
             ),
-            Self::LeaveAlone => super::from_go::blocker(observed).unwrap_or_default(),
+            Self::LeaveAlone => super::take_over::blocker(observed).unwrap_or_default(),
             Self::Declare => String::new(),
         }
     }
@@ -106,7 +106,7 @@ pub fn status(observed: &Observed, step: &Step) -> K0smotronControlPlaneStatus {
         ready_replicas: count(|hosted| hosted.ready_replicas),
         up_to_date_replicas: count(|hosted| hosted.updated_replicas),
         available_replicas: count(|hosted| hosted.ready_replicas),
-        restore: super::recovery::status(observed),
+        restore: super::restore::status(observed),
         conditions: Vec::new(),
     }
 }
@@ -182,7 +182,7 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         }
         _ => Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
     });
-    all.extend(recovery::conditions(observed));
+    all.extend(restore::conditions(observed));
     for type_ in [cluster::nodes_available::TYPE, cluster::storage_available::TYPE, cluster::resilient::TYPE]
     {
         all.extend(find(hosted, type_).map(|it| Condition::copied(type_, false, &*it.reason, &*it.message)));
@@ -264,7 +264,7 @@ fn first_problem(hosted: &[v1::Condition]) -> Option<&v1::Condition> {
     ];
     hosted.iter().find(|condition| {
         condition.status != "True"
-            && !recovery::TYPES.contains(&&*condition.type_)
+            && !restore::TYPES.contains(&&*condition.type_)
             && !NO_PROBLEM.contains(&&*condition.type_)
     })
 }

@@ -24,7 +24,6 @@ macro_rules! codes {
     ($($severity:ident: $($code:ident),+;)+) => {
         /// The type of a finding. Scripts rely on these names.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-        #[allow(reason = "docs/preflight.md explains each one, which a test checks")]
         pub enum Code { $($($code,)+)+ }
 
         impl Code {

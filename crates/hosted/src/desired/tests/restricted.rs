@@ -241,7 +241,7 @@ fn h134_sqlite_changes_hands_only_when_no_snapshot_has_its_volume_mounted() {
         |observed: &Observed| effects(&plan(observed)).contains(&"delete Pod kmc-one-0".to_owned());
     let mut observed = switching_sqlite();
     assert!(restarts(&observed), "{:?}", effects(&plan(&observed)));
-    observed.recovery.pending = Some("snapshot".into());
+    observed.restore.pending = Some("snapshot".into());
     assert!(!restarts(&observed));
     observed.pods[0].annotations.insert(POD_USER.into(), "65532:65532".into());
     assert!(restarts(&observed));

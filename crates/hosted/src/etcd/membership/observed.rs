@@ -53,7 +53,7 @@ impl Membership {
         Self {
             replicas: observed.etcd.as_ref().map(|etcd| etcd.fact.replicas),
             live: observed.members.as_ref().and_then(|members| members.yes().cloned()),
-            views: observed.recovery.quorum.views.clone(),
+            views: observed.quorum.views.clone(),
             is_overdue: find(&observed.status.conditions, etcd_healthy::TYPE)
                 .is_some_and(|it| it.reason == etcd_healthy::MEMBERSHIP_UNKNOWN),
             pods: pods.collect(),

@@ -23,7 +23,7 @@ impl World {
     }
 
     fn old(&mut self) -> &mut Stored {
-        self.observed.recovery.snapshots.get_mut("old").unwrap().spec.stored.as_mut().unwrap()
+        self.observed.restore.snapshots.get_mut("old").unwrap().spec.stored.as_mut().unwrap()
     }
 
     /// Only the bucket is left, and a cluster of another name is created from it.
@@ -31,7 +31,7 @@ impl World {
         let (mut world, mut observed) =
             (Self::new(ETCD), with_spec(&format!("{spec}\nrestore: {{snapshot: old}}")));
         (observed.metadata.name, observed.metadata.uid) = ("two".into(), "uid-2".into());
-        observed.recovery.snapshots = world.observed.recovery.snapshots;
+        observed.restore.snapshots = world.observed.restore.snapshots;
         world.observed = exposed(observed);
         world.acknowledged.clear();
         world
@@ -50,7 +50,7 @@ fn h90_a_confirmation_restores_once_even_if_the_record_is_lost() {
         assert!(
             world.acknowledged.is_empty()
                 && world.bucket.len() == 2
-                && world.observed.recovery.jobs.is_empty()
+                && world.observed.restore.jobs.is_empty()
         );
         assert_ne!(config(&world), before, "the configuration is applied again");
         world.observed.config_maps.retain(|map| map.fact.data.is_none());
@@ -87,7 +87,7 @@ fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keep
     world.cut_off.clear();
     world.rounds(8);
     world.says("Restoring", "WaitingForVolumeDeletion", "");
-    assert_eq!(world.observed.recovery.snapshots.len(), 1);
+    assert_eq!(world.observed.restore.snapshots.len(), 1);
 }
 
 #[test]
@@ -122,8 +122,8 @@ fn h90_bad_input_names_its_cause_and_changes_nothing() {
             "with serviceCIDR: 10.1.0.0/16 and provider: calico in",
         ),
         (|it| it.old().etcd_prefix = None, "on machines"),
-        (|it| it.observed.recovery.keys = Some(Err("a wrong key".into())), "a wrong key"),
-        (|it| it.observed.recovery.keys = Some(Ok([("ca".into(), "other".into())].into())), "Secret one-ca"),
+        (|it| it.observed.restore.keys = Some(Err("a wrong key".into())), "a wrong key"),
+        (|it| it.observed.restore.keys = Some(Ok([("ca".into(), "other".into())].into())), "Secret one-ca"),
         (|it| it.bucket.clear(), "damaged"),
     ];
     let before = World::new(ETCD);
@@ -191,7 +191,7 @@ fn h91_without_a_final_snapshot_the_volumes_stay_and_the_restore_can_be_cancelle
 fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs_a_confirmation() {
     for (has_twin, id) in [(false, "uid-1"), (true, "uid-2")] {
         let mut world = World::anew("replicas: 1");
-        (world.observed.recovery.has_twin, world.old().version) = (has_twin, "v1.34.1+k0s.0".into());
+        (world.observed.restore.has_twin, world.old().version) = (has_twin, "v1.34.1+k0s.0".into());
         world.old().endpoint = Some("api.example.com:443".into());
         if has_twin {
             world.rounds(4);
@@ -217,7 +217,7 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
 fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
     for keeps_identity in [false, true] {
         let mut world = World::anew("replicas: 1");
-        world.observed.recovery.has_twin = true;
+        world.observed.restore.has_twin = true;
         world.rounds(4);
         let offered = plan(&world.observed()).status.unwrap().restore.unwrap();
         world.restore("old");
@@ -267,7 +267,7 @@ fn h91_a_restore_asks_for_no_pvc_that_it_would_not_use() {
 fn a_new_cluster_that_cannot_be_restored_does_not_start_empty() {
     for (spec, reason) in [(SQLITE, "Refused"), (ETCD, "WaitingForSnapshot")] {
         let mut world = World::anew(spec);
-        world.observed.recovery.snapshots.clear();
+        world.observed.restore.snapshots.clear();
         world.rounds(4);
         world.says("Restoring", reason, "");
         assert_eq!(world.observed.sets().count(), 0);
@@ -306,7 +306,7 @@ fn after_a_move_restored_names_the_final_snapshot_until_the_next_restore() {
     world.hibernate(true);
     let last = world.observed.saved_as().unwrap().to_owned();
     assert!(world.moves());
-    world.observed.recovery.passed_over = Some("another has newer data".into());
+    world.observed.restore.passed_over = Some("another has newer data".into());
     for hibernates in [true, false] {
         world.hibernate(hibernates);
         let message = world.condition("Restoring").unwrap().message;
@@ -370,14 +370,14 @@ fn h92_a_hibernation_asks_for_its_final_snapshot_for_ten_minutes() {
     }
     world.says("ReadyToMove", "NoFinalSnapshot", "BackupReady");
     assert!(
-        world.observed.etcd_pods.is_empty() && world.observed.recovery.snapshots.len() > 4 && !world.moves()
+        world.observed.etcd_pods.is_empty() && world.observed.restore.snapshots.len() > 4 && !world.moves()
     );
 }
 
 #[test]
 fn a_move_needs_its_secrets_and_keeps_the_volumes_of_its_source() {
     let mut world = World::new(&format!("{ETCD}\nstorage: {{etcd: {{autoDeletePVCs: true}}}}"));
-    world.observed.recovery.unmovable = Some(vec!["key".into()]);
+    world.observed.restore.unmovable = Some(vec!["key".into()]);
     world.hibernate(true);
     world.says("ReadyToMove", "NotPrepared", "kubectl label secret -n ns key");
     assert!(!world.moves() && retention::kept(&world.observed).count() == 0);
@@ -387,7 +387,7 @@ fn a_move_needs_its_secrets_and_keeps_the_volumes_of_its_source() {
         .annotations
         .insert(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE.into(), String::new());
     assert_eq!(retention::kept(&world.observed).count(), 3);
-    (world.observed.spec.hibernate, world.observed.recovery.is_paused) = (None, true);
+    (world.observed.spec.hibernate, world.observed.restore.is_paused) = (None, true);
     assert_eq!(effects(&plan(&world.observed)), [""; 0]);
 }
 

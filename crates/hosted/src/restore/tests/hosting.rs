@@ -14,13 +14,13 @@ use crate::tests::settled::ETCD;
 #[test]
 fn h130_without_the_rights_for_jobs_a_hibernation_waits_for_no_snapshot() {
     let mut world = World::new(ETCD);
-    world.observed.recovery.jobs_are_forbidden = true;
+    world.observed.restore.jobs_are_forbidden = true;
     assert_eq!(plan(&world.observed()).requeue, Requeue::In(std::time::Duration::from_secs(30)));
     world.observed.spec.hibernate = Some(true);
     world.rounds(8);
     assert!(world.observed.pods.is_empty() && world.observed.etcd_pods.is_empty());
     assert_eq!(
-        (world.observed.data_phase(), world.observed.recovery.snapshots.len()),
+        (world.observed.data_phase(), world.observed.restore.snapshots.len()),
         (DataPhase::Serving, 1)
     );
 }
@@ -37,7 +37,7 @@ fn s12_a_snapshot_is_requested_in_the_management_cluster_and_the_record_of_the_d
 
 #[test]
 fn a_cluster_whose_hosting_cluster_does_not_answer_may_be_the_original_of_its_snapshots() {
-    let mut snapshot = World::new(ETCD).observed.recovery.snapshots.remove("old").unwrap();
+    let mut snapshot = World::new(ETCD).observed.restore.snapshots.remove("old").unwrap();
     snapshot.spec.cluster_name = "one".into();
     for (name, uid, data_id, expected) in [
         ("one", "moved", None, true),

@@ -131,7 +131,7 @@ fn no_step_is_taken_while_a_snapshot_is_pending() {
     it.raise();
     let mut observed = it.observed();
     assert!(!changes_nothing(&observed));
-    observed.recovery.pending = Some("nightly".into());
+    observed.restore.pending = Some("nightly".into());
     assert!(condition(&plan(&observed), TYPE).reason == "WaitingForSnapshot" && changes_nothing(&observed));
 }
 

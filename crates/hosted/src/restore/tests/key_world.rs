@@ -57,9 +57,9 @@ impl KeyWorld {
             .data_record()
             .and_then(|it| it.snapshot.as_deref())
             .or(observed.spec.snapshot_to_restore());
-        observed.recovery.keyring = restored.and_then(|name| self.opened(name)).map(|it| it.fact().clone());
-        let pending = observed.recovery.snapshots.iter().find(|(_, it)| it.is_pending());
-        observed.recovery.pending = pending.map(|it| it.0.clone());
+        observed.restore.keyring = restored.and_then(|name| self.opened(name)).map(|it| it.fact().clone());
+        let pending = observed.restore.snapshots.iter().find(|(_, it)| it.is_pending());
+        observed.restore.pending = pending.map(|it| it.0.clone());
         observed
     }
 
@@ -129,7 +129,7 @@ impl KeyWorld {
     }
 
     pub fn follow_snapshots(&mut self) {
-        for (name, snapshot) in self.world.observed.recovery.snapshots.clone() {
+        for (name, snapshot) in self.world.observed.restore.snapshots.clone() {
             let needed = self.copies.entry(name.clone()).or_insert_with(|| self.needed.clone());
             if snapshot.spec.stored.is_some() {
                 let sealed = self.sealed.entry(name).or_insert_with(|| self.ring.clone()).clone();

@@ -24,7 +24,7 @@ impl World {
     pub fn observed(&self) -> Observed {
         let mut observed = self.observed.clone();
         let keys = snapshot_format::PURPOSES.map(|ca| (ca.to_owned(), format!("digest of one-{ca}")));
-        observed.recovery.keys.get_or_insert(Ok(keys.into()));
+        observed.restore.keys.get_or_insert(Ok(keys.into()));
         observed
     }
 
@@ -123,7 +123,7 @@ impl World {
             }
             Effect::Act(Action::StartJob(job)) => {
                 let outcome = Outcome::Running { message: String::new(), requeue: None };
-                observed.recovery.jobs.push(JobFact {
+                observed.restore.jobs.push(JobFact {
                     name: job.name.clone(),
                     uid: String::new(),
                     outcome,
@@ -131,7 +131,7 @@ impl World {
                 });
                 self.jobs.insert(job.name.clone(), job.clone());
             }
-            Effect::Act(Action::RemoveJob(name, _)) => observed.recovery.jobs.retain(|job| job.name != *name),
+            Effect::Act(Action::RemoveJob(name, _)) => observed.restore.jobs.retain(|job| job.name != *name),
             Effect::Act(Action::RestoreKeys(snapshot)) => {
                 let is_copy = request::is_copy(observed, snapshot);
                 *observed = with_keys(observed.clone());

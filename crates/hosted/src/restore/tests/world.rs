@@ -54,7 +54,7 @@ impl World {
     /// A cluster that serves, with the Snapshot `old` and a later write.
     pub fn new(spec: &str) -> Self {
         let mut world = Self { observed: settled(&format!("{spec}\n{BACKUP}")), ..Self::default() };
-        world.observed.recovery.unmovable = Some(Vec::new());
+        world.observed.restore.unmovable = Some(Vec::new());
         if world.observed.claims.is_empty() {
             world.observed.claims.push(named(&world.observed, "kmc-one-kmc-one-0", bound()));
         }
@@ -174,7 +174,7 @@ impl World {
     pub fn request(&mut self, name: &str) {
         let mut snapshot = api::Snapshot::new(name, api::SnapshotSpec::default());
         snapshot.metadata.creation_timestamp = Some(self.observed.now.into());
-        self.observed.recovery.snapshots.entry(name.to_owned()).or_insert(snapshot);
+        self.observed.restore.snapshots.entry(name.to_owned()).or_insert(snapshot);
     }
 
     /// All Snapshots and Jobs that are under way end.
@@ -186,7 +186,7 @@ impl World {
         } else {
             first.as_ref().and_then(|it| self.volumes.get(it).cloned())
         };
-        for snapshot in self.observed.recovery.snapshots.values_mut().filter(|it| it.is_pending()) {
+        for snapshot in self.observed.restore.snapshots.values_mut().filter(|it| it.is_pending()) {
             let Some(source) = source.as_ref().filter(|_| succeeds && !self.is_bucket_full) else {
                 snapshot
                     .annotations_mut()
@@ -194,7 +194,7 @@ impl World {
                 continue;
             };
             self.bucket.insert(snapshot.name_any(), source.writes.clone());
-            self.observed.recovery.newest = Some(snapshot.name_any());
+            self.observed.restore.newest = Some(snapshot.name_any());
             snapshot.spec.stored = Some(Stored {
                 storage: self.observed.spec.backup_source().unwrap(),
                 version: "v1.36.3+k0s.2".to_owned(),
@@ -205,7 +205,7 @@ impl World {
         }
         let database = self.number();
         for job in
-            self.observed.recovery.jobs.iter_mut().filter(|it| matches!(it.outcome, Outcome::Running { .. }))
+            self.observed.restore.jobs.iter_mut().filter(|it| matches!(it.outcome, Outcome::Running { .. }))
         {
             let DesiredJob { snapshot, fills, .. } = &self.jobs[&job.name];
             let Some(writes) = self.bucket.get(snapshot).filter(|_| succeeds) else {
@@ -236,7 +236,7 @@ impl World {
             return false;
         }
         self.require(self.database_pods().is_empty(), "two databases serve one cluster");
-        let Observed { now, mut metadata, spec, mut secrets, mut config_maps, mut recovery, claims, .. } =
+        let Observed { now, mut metadata, spec, mut secrets, mut config_maps, mut restore, claims, .. } =
             self.observed.clone();
         metadata.uid = format!("moved-{}", self.number());
         let owners = secrets
@@ -244,7 +244,7 @@ impl World {
             .map(|it| &mut it.controller)
             .chain(config_maps.iter_mut().map(|it| &mut it.controller));
         owners.for_each(|owner| *owner = Some(metadata.uid.clone()));
-        recovery.jobs.clear();
+        restore.jobs.clear();
         let claims = std::mem::replace(&mut self.left_behind, claims);
         self.observed = exposed(Observed {
             now,
@@ -253,7 +253,7 @@ impl World {
             secrets,
             config_maps,
             claims,
-            recovery,
+            restore,
             ..Observed::default()
         });
         true

@@ -236,7 +236,7 @@ fn h128_a_new_cluster_gets_a_volume_that_fits_its_snapshot() {
         let mut observed =
             with_spec(&format!("{}\nrestore: {{snapshot: old}}", of_etcd(&format!("maxSize: {max}"))));
         let spec = serde_json::from_value(json!({"clusterName": "other", "stored": stored})).unwrap();
-        observed.recovery.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
+        observed.restore.snapshots.insert("old".into(), api::Snapshot::new("old", spec));
         assert_eq!(new_volume::capacity(&observed, &desired(&observed)), Some(expected << 30));
     }
 }

@@ -77,7 +77,7 @@ impl World {
             _ => true,
         };
         let (_, advice) = ADVICE.iter().find(|(text, advice)| self.reads(text) && applies(advice))?;
-        let is_newest = self.api.spec.snapshot_to_restore() == self.api.recovery.newest.as_deref();
+        let is_newest = self.api.spec.snapshot_to_restore() == self.api.restore.newest.as_deref();
         Some(if matches!(advice, Advice::Do(Event::CancelRestore)) && is_lost && is_newest {
             Advice::GiveUp
         } else {

@@ -49,14 +49,14 @@ impl Bug {
                 observed.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = pod.created);
             }
             Self::TrustsAnySnapshot => {
-                let stored = observed.recovery.snapshots.values().find_map(|it| it.spec.stored.clone());
-                observed.recovery.snapshots.values_mut().for_each(|it| it.spec.stored.clone_from(&stored));
+                let stored = observed.restore.snapshots.values().find_map(|it| it.spec.stored.clone());
+                observed.restore.snapshots.values_mut().for_each(|it| it.spec.stored.clone_from(&stored));
             }
             Self::ReusesOldVolumes => {
                 let labels = observed.claims.iter_mut().filter_map(|claim| claim.labels.get_mut(CLUSTER_UID));
                 labels.for_each(|uid| uid.clone_from(&observed.metadata.uid));
             }
-            Self::RestoresNoKeys => observed.recovery.keyring = None,
+            Self::RestoresNoKeys => observed.restore.keyring = None,
             Self::IgnoresDeadNodes => {
                 let Some(set) = &observed.control_plane else { return };
                 for pod in

@@ -161,7 +161,7 @@ impl World {
                 merge(&mut api.metadata.labels, &metadata["labels"]);
             }
             "Snapshot" => {
-                let snapshot = api.recovery.snapshots.get_mut(&what.name).unwrap();
+                let snapshot = api.restore.snapshots.get_mut(&what.name).unwrap();
                 merge(snapshot.annotations_mut(), &metadata["annotations"]);
             }
             "StatefulSet" => {
@@ -267,7 +267,7 @@ impl World {
             }
             Action::StartJob(job) => {
                 let outcome = Outcome::Running { message: String::new(), requeue: None };
-                self.api.recovery.jobs.push(JobFact {
+                self.api.restore.jobs.push(JobFact {
                     name: job.name.clone(),
                     uid: String::new(),
                     outcome,
@@ -278,7 +278,7 @@ impl World {
                     .insert(job.name.clone(), (job.clone(), self.after(self.choose("Job", &[5, 20]))));
             }
             Action::RemoveJob(name, _) => {
-                self.api.recovery.jobs.retain(|job| job.name != *name);
+                self.api.restore.jobs.retain(|job| job.name != *name);
                 self.bucket.jobs.remove(name);
             }
             Action::RevokeOldTokens => {
@@ -293,7 +293,7 @@ impl World {
                 let sealed = self.bucket.files[snapshot]
                     .keyring
                     .clone()
-                    .filter(|_| observed.recovery.keyring.is_some());
+                    .filter(|_| observed.restore.keyring.is_some());
                 self.bring_back_ca();
                 let Some(generation) = keys::generation(observed) else { return true };
                 self.put_keyring(|ring, key| encryption::restored(ring, sealed.as_ref(), generation, key));

@@ -150,7 +150,7 @@ impl World {
             ),
             ("full etcd", is_awake && self.etcd.has_alarm),
             ("hibernation", is_awake && api.spec.hibernates()),
-            ("snapshot", api.recovery.snapshots.values().any(api::Snapshot::is_pending)),
+            ("snapshot", api.restore.snapshots.values().any(api::Snapshot::is_pending)),
             ("restore", user.restore.is_some() || (is_awake && is_restoring)),
             ("move", user.moves),
             ("new CAs", user.former_ca.is_some()),

@@ -133,9 +133,9 @@ impl World {
         if let Some((stale, _)) = self.manager.stale.clone().filter(|_| !is_live) {
             (observed.pods, observed.etcd_pods, observed.claims) =
                 (stale.pods, stale.etcd_pods, stale.claims);
-            observed.recovery.snapshots = stale.recovery.snapshots;
+            observed.restore.snapshots = stale.restore.snapshots;
         }
-        observed.recovery.before.snapshots = observed.recovery.snapshots.values().cloned().collect();
+        observed.restore.before.snapshots = observed.restore.snapshots.values().cloned().collect();
         if observed.deleting {
             return observed;
         }
@@ -145,11 +145,11 @@ impl World {
         self.choose_spec(&mut observed);
         snapshot_gate::start_without_upgrade(&mut observed);
         if let Some(file) = request::target(&observed).and_then(|name| self.bucket.files.get(name)) {
-            observed.recovery.keys = Some(Ok(file.cas.clone()));
-            observed.recovery.keyring = file.keyring.as_ref().map(|it| it.fact().clone());
+            observed.restore.keys = Some(Ok(file.cas.clone()));
+            observed.restore.keyring = file.keyring.as_ref().map(|it| it.fact().clone());
         }
-        observed.recovery.pending =
-            observed.recovery.snapshots.iter().find(|(_, it)| it.is_pending()).map(|it| it.0.clone());
+        observed.restore.pending =
+            observed.restore.snapshots.iter().find(|(_, it)| it.is_pending()).map(|it| it.0.clone());
         observed.missing_pods =
             missing::track(&observed, self.manager.missing_pods.take()).map(|(mut state, to_try)| {
                 for pod in to_try {

@@ -134,11 +134,11 @@ impl World {
         self.require(have_ended, "pods outlive their cluster");
         self.happens(Event::TakeBack);
         self.edit(&json!({"hibernate": null, "restore": null, "rollout": {"window": null}}));
-        let Observed { now, mut metadata, spec, mut secrets, claims, mut recovery, generation, .. } =
+        let Observed { now, mut metadata, spec, mut secrets, claims, mut restore, generation, .. } =
             self.api.clone();
         secrets.retain(|it| it.controller.is_none() || it.name == "one-encryption");
         (metadata.uid, metadata.annotations) = (format!("{NAMESAKE}-{}", self.number()), [].into());
-        recovery.jobs.clear();
+        restore.jobs.clear();
         self.bucket.jobs.clear();
         self.applied.clear();
         let created = Some(now);
@@ -150,7 +150,7 @@ impl World {
             spec,
             secrets,
             claims,
-            recovery,
+            restore,
             ..Observed::default()
         });
         (self.manager, self.accepted_spec) = (Manager::default(), None);

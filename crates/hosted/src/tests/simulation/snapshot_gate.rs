@@ -43,7 +43,7 @@ impl World {
 
     /// By default a deletion goes on after failures, and if the database has no pod.
     fn may_give_up(&self) -> bool {
-        let mut all = self.api.recovery.snapshots.values();
+        let mut all = self.api.restore.snapshots.values();
         self.api.spec.backup.as_ref().is_some_and(|it| it.before.is_none())
             && (all.any(|it| it.name_any().contains("-before-deletion-") && it.failure().is_some())
                 || self.database().0.is_some_and(|set| set.fact.replicas == 0))
@@ -52,7 +52,7 @@ impl World {
     pub fn create_snapshot(&mut self, request: &DynamicObject) -> bool {
         let is_new = self.request_snapshot(&request.name_any());
         self.api
-            .recovery
+            .restore
             .snapshots
             .get_mut(&request.name_any())
             .unwrap()
@@ -68,7 +68,7 @@ impl World {
 
     /// The versions in the Snapshots with this part of a name that were stored within so many seconds.
     fn saved(&self, part: &str, seconds: i64) -> Vec<(u32, u32)> {
-        let all = self.api.recovery.snapshots.values().filter(|it| it.name_any().contains(part));
+        let all = self.api.restore.snapshots.values().filter(|it| it.name_any().contains(part));
         let recent = all.filter(|it| {
             it.status
                 .as_ref()
@@ -299,11 +299,11 @@ fn h163_a_skip_does_not_count_for_the_same_upgrade_after_a_restore() {
 #[test]
 fn h164_the_snapshots_from_before_a_recovery_are_kept() {
     let mut world = after((1, 3), None, &[]);
-    for snapshot in world.api.recovery.snapshots.values_mut() {
+    for snapshot in world.api.restore.snapshots.values_mut() {
         snapshot.labels_mut().insert(TRIGGER.into(), SCHEDULED.into());
     }
     let kept = |world: &World| {
-        world.api.recovery.snapshots.values().filter(|it| it.annotations().contains_key(KEEP)).count()
+        world.api.restore.snapshots.values().filter(|it| it.annotations().contains_key(KEEP)).count()
     };
     world.pass(60);
     assert_eq!(kept(&world), 0);

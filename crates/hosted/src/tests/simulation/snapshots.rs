@@ -42,33 +42,33 @@ impl World {
     pub fn request_snapshot(&mut self, name: &str) -> bool {
         let mut snapshot = Snapshot::new(name, api::SnapshotSpec::default());
         snapshot.metadata.creation_timestamp = Some(self.api.now.into());
-        let is_new = !self.api.recovery.snapshots.contains_key(name);
-        self.api.recovery.snapshots.entry(name.to_owned()).or_insert(snapshot);
+        let is_new = !self.api.restore.snapshots.contains_key(name);
+        self.api.restore.snapshots.entry(name.to_owned()).or_insert(snapshot);
         is_new
     }
 
     pub fn run_snapshots(&mut self) {
-        let pending = self.api.recovery.snapshots.values().filter(|it| it.is_pending());
+        let pending = self.api.restore.snapshots.values().filter(|it| it.is_pending());
         for mut snapshot in pending.cloned().collect::<Vec<_>>() {
             match self.take(&snapshot) {
                 Ok(None) => continue,
                 Ok(stored) => {
                     self.report_ready(&mut snapshot);
-                    (snapshot.spec.stored, self.api.recovery.newest) = (stored, Some(snapshot.name_any()));
+                    (snapshot.spec.stored, self.api.restore.newest) = (stored, Some(snapshot.name_any()));
                 }
                 Err(why) => {
                     snapshot.annotations_mut().insert(FAILED.to_owned(), format!("JobFailed: {why}"));
                 }
             }
             self.trace(|| format!("    Snapshot {}: {:?}", snapshot.name_any(), snapshot.failure()));
-            self.api.recovery.snapshots.insert(snapshot.name_any(), snapshot);
+            self.api.restore.snapshots.insert(snapshot.name_any(), snapshot);
             self.changed();
         }
         let now = self.api.now;
         for (name, (job, _)) in
             self.bucket.jobs.extract_if(.., |_, (_, ends)| *ends <= now).collect::<Vec<_>>()
         {
-            let fact = self.api.recovery.jobs.iter_mut().find(|it| it.name == name).unwrap();
+            let fact = self.api.restore.jobs.iter_mut().find(|it| it.name == name).unwrap();
             fact.outcome = Outcome::Done(Report::default());
             if now < self.bucket.outage_ends {
                 (fact.outcome, fact.failed_since) =
@@ -166,7 +166,7 @@ impl World {
             errors,
             mut secrets,
             mut config_maps,
-            mut recovery,
+            mut restore,
             claims,
             ..
         } = self.api.clone();
@@ -176,7 +176,7 @@ impl World {
             .map(|it| &mut it.controller)
             .chain(config_maps.iter_mut().map(|it| &mut it.controller));
         owners.flatten().for_each(|owner| owner.clone_from(&metadata.uid));
-        recovery.jobs.clear();
+        restore.jobs.clear();
         self.bucket.jobs.clear();
         self.applied.clear();
         let (claims, created) = (std::mem::replace(&mut self.left_behind, claims), Some(now));
@@ -189,7 +189,7 @@ impl World {
             secrets,
             config_maps,
             claims,
-            recovery,
+            restore,
             ..Observed::default()
         });
         self.manager = Manager::default();

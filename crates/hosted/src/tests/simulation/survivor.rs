@@ -61,8 +61,7 @@ impl World {
     pub fn ask_survivors(&mut self, observed: &mut Observed) {
         if lacks_record(observed) {
             let running = self.etcd.members.iter().filter(|it| self.pod_of(it).is_some());
-            observed.recovery.quorum.views =
-                running.map(|it| (it.name.clone(), self.etcd.members.clone())).collect();
+            observed.quorum.views = running.map(|it| (it.name.clone(), self.etcd.members.clone())).collect();
         }
         if !is_looked_for(observed) {
             return;
@@ -77,7 +76,7 @@ impl World {
             };
             Some((it.name.clone(), answer))
         };
-        observed.recovery.quorum.answers = Some(self.etcd.members.iter().filter_map(answer).collect());
+        observed.quorum.answers = Some(self.etcd.members.iter().filter_map(answer).collect());
         self.survival.promised = self.voters().filter_map(last_write).max().unwrap_or_default();
     }
 
@@ -86,7 +85,7 @@ impl World {
         match effect {
             Effect::Create(pod) if kind(pod) == "Pod" => {
                 let pod = named(&self.api, &pod.name_any(), PodFact::default());
-                self.api.recovery.quorum.pods.push(pod);
+                self.api.quorum.pods.push(pod);
                 true
             }
             Effect::Delete { what, .. } if what.resource.kind == "PersistentVolumeClaim" => {
@@ -98,7 +97,7 @@ impl World {
                 false
             }
             Effect::Delete { uid, .. } => {
-                self.api.recovery.quorum.pods.extract_if(.., |it| it.uid == *uid).count() > 0
+                self.api.quorum.pods.extract_if(.., |it| it.uid == *uid).count() > 0
             }
             _ => false,
         }
@@ -120,7 +119,7 @@ impl World {
             self.annotate(RECOVER_ETCD, &value);
         }
         let Some(recovery) = self.api.quorum_recovery() else { return };
-        let mut pods = self.api.recovery.quorum.pods.iter_mut();
+        let mut pods = self.api.quorum.pods.iter_mut();
         let Some(pod) = pods.find(|pod| pod.fact.ready_since.is_none()) else { return };
         pod.fact.ready_since = Some(self.api.now);
         let rewrites = pod.name.ends_with("rewrite");
@@ -159,7 +158,7 @@ fn is_recovered_once(story: &Story) {
     let world = simulation::run(story, None, false);
     let found = (&world.violation, world.survival.recoveries, world.serves(), world.unfinished());
     assert_eq!(found, (&None, 1, true, Vec::new()), "{story:?}");
-    assert!(world.api.quorum_recovery().is_none() && world.api.recovery.quorum.pods.is_empty());
+    assert!(world.api.quorum_recovery().is_none() && world.api.quorum.pods.is_empty());
 }
 
 #[test]

@@ -129,7 +129,7 @@ impl World {
             Event::Snapshot => _ = self.request_snapshot(&unique),
             Event::SnapshotsBefore => self.ask_for_snapshots_before(),
             Event::RestoreFirst => self.restore(self.bucket.files.keys().next().cloned().unwrap()),
-            Event::RestoreNewest => self.restore(self.api.recovery.newest.clone().unwrap()),
+            Event::RestoreNewest => self.restore(self.api.restore.newest.clone().unwrap()),
             Event::CancelRestore => {
                 self.user.restore = None;
                 self.annotate(REINITIALIZE, "");

@@ -98,7 +98,7 @@ impl World {
         world.api = exposed(with_keys(world.api));
         world.distinguish_cas();
         world.api.created = Some(world.api.now);
-        world.api.recovery.unmovable = Some(Vec::new());
+        world.api.restore.unmovable = Some(Vec::new());
         world
     }
 
