@@ -14,6 +14,38 @@ pub struct Reason {
     pub next: &'static str,
     /// What the user can do; empty if nothing is needed.
     pub remedy: &'static str,
+    /// How much it explains, unless that follows from `remedy`: a reason with one is a cause, and any other is progress.
+    pub rank: Option<Rank>,
+}
+
+/// How much a reason explains of a fault. The first explains most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rank {
+    /// It says what has to be corrected.
+    Cause,
+    /// It says which part fails, and another finding may say why.
+    Failure,
+    /// The API does not answer the manager.
+    Outage,
+    /// The published address does not answer the manager. That may be harmless, or the reason why workers fail.
+    Endpoint,
+    /// It usually follows from something else.
+    Symptom,
+    /// It ends by itself.
+    Progress,
+    /// It only sums up other conditions.
+    Summary,
+    /// It is worth knowing, but explains no failure.
+    Remark,
+    /// Something could not be checked.
+    Doubt,
+}
+
+impl Rank {
+    /// Whether something is wrong for certain.
+    pub fn is_fault(self) -> bool {
+        self <= Self::Outage
+    }
 }
 
 impl Reason {
@@ -24,7 +56,12 @@ impl Reason {
         next: &'static str,
         remedy: &'static str,
     ) -> Self {
-        Self { name, meaning, next, remedy }
+        Self { name, meaning, next, remedy, rank: None }
+    }
+
+    #[must_use]
+    pub const fn ranked(self, rank: Rank) -> Self {
+        Self { rank: Some(rank), ..self }
     }
 }
 

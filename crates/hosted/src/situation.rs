@@ -112,7 +112,13 @@ impl<'a> Situation<'a> {
             Some(service) => {
                 exposure(&desired, service, &observed.nodes, observed.status.endpoint.as_ref(), observed.now)
             }
-            None => (Exposure::Waiting(WAITING_FOR_ADDRESS, "the Service is being created".to_owned()), None),
+            None => (
+                Exposure::Waiting(
+                    WAITING_FOR_ADDRESS,
+                    api::reasons::Phrase::ServiceIsBeingCreated.to_string(),
+                ),
+                None,
+            ),
         };
         let former_addresses = former_addresses(observed, &exposure);
         let trusted = observed.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));

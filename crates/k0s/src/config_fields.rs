@@ -20,8 +20,10 @@ use table::{DOCUMENT, Fields, NEWEST_MINOR, SPEC, Type, each};
 /// What is wrong with a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {
-    /// Its name or its type.
-    Shape,
+    /// k0s does not know its name.
+    Name,
+    /// Its type.
+    Type,
     /// Its value.
     Value,
     /// It is missing, unless the network of a Cluster still supplies it.
@@ -37,7 +39,7 @@ impl ClusterConfig {
         for error in self.clone().leave_out_unreadable(false) {
             check.report(Flaw::Doubt, &error.path, error.why);
         }
-        check.keys("", &self.0, DOCUMENT, Some(Flaw::Shape));
+        check.keys("", &self.0, DOCUMENT, Some(Flaw::Name));
         values::check(self, &mut check);
         check.found
     }
@@ -171,7 +173,7 @@ impl<'a> Check<'a> {
                 match number.to_string().trim_end_matches(".0").parse() {
                     Ok(number) if (*least..=*most).contains(&number) => {}
                     Ok(_) => self.report(Flaw::Value, path, format!("must be between {least} and {most}")),
-                    Err(_) => self.report(Flaw::Shape, path, "must be a whole number"),
+                    Err(_) => self.report(Flaw::Type, path, "must be a whole number"),
                 }
             }
             (Type::Timeout, _) => {
@@ -193,7 +195,7 @@ impl<'a> Check<'a> {
             _ if unknown.is_none() && !self.since(34) => {
                 self.report(Flaw::Doubt, path, wrong_type(type_, value));
             }
-            _ => self.report(Flaw::Shape, path, wrong_type(type_, value)),
+            _ => self.report(Flaw::Type, path, wrong_type(type_, value)),
         }
     }
 }
@@ -235,7 +237,7 @@ mod tests {
 
     fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
         let mut check = Check::new(version);
-        check.keys("spec.", spec, SPEC, Some(Flaw::Shape));
+        check.keys("spec.", spec, SPEC, Some(Flaw::Name));
         check.found.into_iter().map(|(_, error)| error).collect()
     }
 

@@ -1,7 +1,7 @@
 //! What k0s would reject or ignore in a configuration (K0S-7).
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use k0s::Flaw::{Doubt, MissingRange, Shape, Value};
+use k0s::Flaw::{Doubt, MissingRange, Name, Type, Value};
 use k0s::{ClusterConfig, Flaw};
 use serde_json::json;
 
@@ -21,13 +21,13 @@ fn chart(field: &str, value: serde_json::Value) -> serde_json::Value {
 fn names_types_and_values_are_checked_at_every_depth() {
     for (path, value, expected) in [
         ("extensions.helm.charts", chart("timeout", json!("10m")), None),
-        ("extensions.helm.charts", chart("version", json!(1.2)), Some(Shape)),
-        ("extensions.helm.charts", chart("values", json!({"a": 1})), Some(Shape)),
-        ("extensions.helm.charts", chart("repo", json!("a")), Some(Shape)),
+        ("extensions.helm.charts", chart("version", json!(1.2)), Some(Type)),
+        ("extensions.helm.charts", chart("values", json!({"a": 1})), Some(Type)),
+        ("extensions.helm.charts", chart("repo", json!("a")), Some(Name)),
         ("extensions.helm.charts", chart("namespace", json!(null)), Some(Value)),
-        ("workerProfiles", json!([{"name": "a", "values": {"kubeReserved": {"cpu": 1}}}]), Some(Shape)),
+        ("workerProfiles", json!([{"name": "a", "values": {"kubeReserved": {"cpu": 1}}}]), Some(Type)),
         ("workerProfiles", json!([{"name": "a", "values": {"logging": {}}}]), None),
-        ("network.calico.mtu", json!("1400"), Some(Shape)),
+        ("network.calico.mtu", json!("1400"), Some(Type)),
         ("network.calico.mut", json!(1400), Some(Doubt)),
         ("network.podCIDR", json!("10.0.0.0/33"), Some(Value)),
         ("network.podCIDR", json!("fd00::/56"), Some(MissingRange)),
@@ -54,8 +54,8 @@ fn the_verdict_depends_on_the_version() {
         ("storage.kine.extraArgs.a", json!("b"), "v1.34.9", Doubt, "v1.35.1"),
         ("network.coreDNS.patches", json!([]), "v1.35.7", Doubt, "v1.36.1"),
         ("network.kubeProxy.mode", json!("nftables"), "v1.30.9", Value, "v1.31.1"),
-        ("extensions.helm.charts", chart("forceUpgrade", json!(false)), "v1.30.4", Shape, "v1.29.9"),
-        ("extensions.helm.charts", chart("timeout", json!(0)), "v1.30.4", Shape, "v1.30.5"),
+        ("extensions.helm.charts", chart("forceUpgrade", json!(false)), "v1.30.4", Name, "v1.29.9"),
+        ("extensions.helm.charts", chart("timeout", json!(0)), "v1.30.4", Type, "v1.30.5"),
     ] {
         assert_eq!((flaws(path, &value, old), flaws(path, &value, new)), (vec![flaw], vec![]), "{path}");
     }
@@ -65,7 +65,7 @@ fn the_verdict_depends_on_the_version() {
 fn a_newer_k0s_may_have_new_names_and_choices_but_keeps_its_types() {
     assert_eq!(flaws("gateway.enabled", &json!(true), "v1.37.1"), [Doubt]);
     assert_eq!(flaws("network.provider", &json!("cilium"), "v1.37.1"), [Doubt]);
-    assert_eq!(flaws("api.extraArgs.v", &json!(2), "v1.37.1"), [Shape]);
+    assert_eq!(flaws("api.extraArgs.v", &json!(2), "v1.37.1"), [Type]);
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn a_small_service_range_is_refused_with_ipv6_alone() {
 
 #[test]
 fn an_unknown_name_in_api_is_an_error_only_where_k0s_refuses_it() {
-    assert_eq!(["v1.29.9", "v1.30.0"].map(|it| flaws("api.typo", &json!(1), it)), [[Shape], [Doubt]]);
+    assert_eq!(["v1.29.9", "v1.30.0"].map(|it| flaws("api.typo", &json!(1), it)), [[Name], [Doubt]]);
 }
 
 #[test]

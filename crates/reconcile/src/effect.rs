@@ -125,9 +125,10 @@ impl ObjectId {
 }
 
 /// When to reconcile again. A change of something that is watched triggers a reconcile in any case.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Requeue {
     /// When something that is watched changes.
+    #[default]
     OnChange,
     /// After this time, or when something that is watched changes.
     In(Duration),

@@ -69,6 +69,7 @@ reasons! {
             meaning: "The control plane of the Cluster is hibernated.",
             next: "The controller issues or revokes the token when it is awake.",
             remedy: "Set spec.hibernate of the control plane to false.",
+            rank: Cause,
         }
         WAITING_FOR_CA "WaitingForCA" {
             meaning: "The CA of the Cluster does not exist yet.",
@@ -81,6 +82,7 @@ reasons! {
             next: "The controller asks it again every 15 seconds.",
             remedy: "If this lasts, find out why the API is down with `kubectl k0smotron describe CLUSTER`. \
                      If the API is up, check the network between the manager and the API.",
+            rank: Symptom,
         }
         NOT_OURS "NotOurs" {
             meaning: "A Secret with the name of the request exists and belongs to somebody else.",

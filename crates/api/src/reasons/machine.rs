@@ -36,6 +36,7 @@ reasons! {
             next: "The manager replaces or updates the Machine. The control plane's conditions show the \
                    progress.",
             remedy: "",
+            rank: Remark,
         }
     }
 
@@ -60,6 +61,7 @@ reasons! {
             next: "The manager waits.",
             remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
                      To replace the controller instead, run `kubectl delete machine NAME`.",
+            rank: Failure,
         }
         LEAVING "Leaving" {
             meaning: "The Machine's controller is leaving the cluster, or has left it.",
@@ -71,6 +73,7 @@ reasons! {
             next: "The manager keeps trying.",
             remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
                      controllers, and that k0s is running on their hosts.",
+            rank: Outage,
         }
     }
 
@@ -88,6 +91,7 @@ reasons! {
             next: "The manager does not replace the Machine for this.",
             remedy: "Read the component's error with `journalctl -u k0scontroller` on the host, and correct \
                      its settings in spec.k0sConfigSpec of the K0sControlPlane.",
+            rank: Failure,
         }
     }
 

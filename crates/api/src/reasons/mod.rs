@@ -30,11 +30,14 @@ pub struct ConditionType {
 /// Declares a constant for each reason, and `ALL`.
 macro_rules! constants {
     ($(
-        $constant:ident $name:literal { meaning: $meaning:literal, next: $next:literal, remedy: $remedy:literal, }
+        $constant:ident $name:literal {
+            meaning: $meaning:literal, next: $next:literal, remedy: $remedy:literal, $(rank: $rank:ident,)?
+        }
     )*) => {
         $(
             #[doc = $meaning]
-            pub const $constant: cluster_api::Reason = cluster_api::Reason::new($name, $meaning, $next, $remedy);
+            pub const $constant: cluster_api::Reason =
+                cluster_api::Reason::new($name, $meaning, $next, $remedy)$(.ranked(cluster_api::reason::Rank::$rank))?;
         )*
 
         /// All of these reasons.
@@ -86,6 +89,7 @@ pub mod controller_config;
 pub mod join_token_request;
 pub mod k0s_control_plane;
 pub mod machine;
+mod phrase;
 pub mod pod;
 pub mod pooled_remote_machine;
 pub mod remote_cluster;
@@ -93,6 +97,8 @@ pub mod remote_machine;
 pub mod remote_machine_template;
 pub mod snapshot;
 pub mod worker_config;
+
+pub use phrase::Phrase;
 
 /// Everything that conditions and events can say. A reason that is not listed for a kind is one that every kind can
 /// have, or repeats a condition of a `k0smotron.io` Cluster.
@@ -144,6 +150,11 @@ pub fn find(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
     same_type_first.flat_map(|it| it.reasons).find(|it| it.name == reason).copied()
 }
 
+/// The rank that the tables give to a reason of this name. It is the same in every condition.
+pub fn rank(reason: &str) -> Option<reason::Rank> {
+    ALL.iter().flat_map(|it| it.conditions).flat_map(|it| it.reasons).find(|it| it.name == reason)?.rank
+}
+
 /// The entry for a reason in a condition of an object of Cluster API, if a controller of ours sets it.
 pub fn of_ours_in(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
     let conditions =
@@ -183,6 +194,13 @@ const EVERY_KIND: KindReasons = KindReasons {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn reasons_of_one_name_have_one_rank() {
+        for reason in ALL.iter().flat_map(|it| it.conditions).flat_map(|it| it.reasons) {
+            assert_eq!(reason.rank, rank(reason.name), "{}", reason.name);
+        }
+    }
 
     fn is_camel_case(word: &str) -> bool {
         word.starts_with(|first: char| first.is_ascii_uppercase())

@@ -52,6 +52,7 @@ reasons! {
             next: "A pod without data moves to another node. A pod that holds data waits for its node.",
             remedy: "Bring the node back. If it is lost, power it off and delete the Node. Read \"A node is \
                      down\" in docs/management-nodes.md first, because that can erase data.",
+            rank: Failure,
         }
         NOT_CREATED "NotCreated" {
             meaning: "The API server refuses to create the pod.",

@@ -261,6 +261,7 @@ reasons! {
             meaning: "The host key is not checked, because spec.hostKeyPolicy is Insecure.",
             next: "The controller sends the bootstrap data to whoever answers at the address.",
             remedy: "Set spec.hostKeyPolicy to TrustOnFirstUse or Pinned.",
+            rank: Remark,
         }
     }
 

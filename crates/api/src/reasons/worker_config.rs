@@ -60,6 +60,7 @@ reasons! {
             meaning: "The control plane of the Cluster is hibernated.",
             next: "The controller creates the bootstrap data when the control plane is running again.",
             remedy: "Set spec.hibernate of the control plane to false.",
+            rank: Cause,
         }
         WAITING_FOR_CA "WaitingForCA" {
             meaning: "The Secret with the CA of the Cluster does not exist, or has no certificate.",
@@ -89,6 +90,7 @@ reasons! {
             next: "The controller asks it again every 15 seconds.",
             remedy: "If this lasts, find out why the API is down with `kubectl k0smotron describe CLUSTER`. \
                      If the API is up, check the network between the manager and the API.",
+            rank: Symptom,
         }
         WAITING_FOR_WORKER_CONFIGURATION "WaitingForWorkerConfiguration" {
             meaning: "The workload cluster has no configuration for workers yet, because k0s has just \

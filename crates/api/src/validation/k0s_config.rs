@@ -33,7 +33,9 @@ impl ConfigFindings {
         let error = ValidationError::new(path, "", why).tolerated();
         match (flaw, stage) {
             (Flaw::Doubt, _) => self.warnings.push(error),
-            (Flaw::Shape, _) | (_, ConfigStage::Complete) | (Flaw::Value, ConfigStage::ControlPlane) => {
+            (Flaw::Name | Flaw::Type, _)
+            | (_, ConfigStage::Complete)
+            | (Flaw::Value, ConfigStage::ControlPlane) => {
                 self.errors.push(error);
             }
             _ => {}
@@ -200,8 +202,7 @@ impl K0sConfigSpec {
             let path = format!("{spec}.k0s.{}", error.path);
             let value = value_at(&document, &error.path);
             // Values that differ between hosts are often placeholders, which a command or cloud-init fills in.
-            let may_be_placeholder =
-                flaw != Flaw::Shape || (value.is_string() && error.why.starts_with("must be"));
+            let may_be_placeholder = flaw != Flaw::Name && (flaw != Flaw::Type || value.is_string());
             match flaw {
                 Flaw::Value if ["{{", "{%"].iter().any(|tag| value.to_string().contains(tag)) => {}
                 Flaw::MissingRange if stage != ConfigStage::Complete => {}

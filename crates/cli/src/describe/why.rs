@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::rank::Rank;
+use super::rank::{self, Rank};
 use crate::object::{is_true, items, text};
 
 /// Conditions that only sum up others.
@@ -61,7 +61,7 @@ impl Finding {
             next: reason.next,
             remedy: reason.remedy,
             is_main: false,
-            rank: Rank::of(reason.name, why, !reason.remedy.is_empty()),
+            rank: rank::of(reason.name, why, !reason.remedy.is_empty()),
         }
     }
 
@@ -169,7 +169,7 @@ pub fn finding(condition: &Value, known: Option<Reason>) -> Finding {
     // The steps of a deletion by Cluster API end by themselves.
     let needs_user =
         known.map_or(condition["type"] != "Deleting" || !remedy.is_empty(), |it| !it.remedy.is_empty());
-    let rank = Rank::of(reason, why, needs_user);
+    let rank = rank::of(reason, why, needs_user);
     let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, remedy));
     Finding { reason: reason.to_owned(), rank, ..Finding::new(known, why, &condition["lastTransitionTime"]) }
 }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use api::HostedCluster;
-use api::reasons::cluster::{OFFICIAL_IMAGE_FOLLOWS, available, reconciled};
+use api::reasons::Phrase;
+use api::reasons::cluster::{available, reconciled};
 use serde_json::Value;
 
 use super::recipe::Options;
@@ -84,20 +85,20 @@ fn ensure_hope(hosted: &Value) -> Result<()> {
         .iter()
         .any(|it| refusal["reason"] == it.name);
     let message = text(refusal, "/message");
-    let without_launcher = message.contains("needs k0s-launcher");
+    let without_launcher = Phrase::NeedsLauncher.is_in(message);
     ensure!(!without_launcher, "--restricted needs the image with shared binaries; name it with --image");
     ensure!(!is_final, "{message}");
     ensure!(
-        !message.contains("set spec.podSecurity to Restricted"),
+        !Phrase::SetRestricted.is_in(message),
         "the namespace admits no pods that run as root; add --restricted"
     );
     let problem = text(condition(hosted, available::TYPE), "/message");
-    let is_refused = problem.contains("(exit code ")
+    let is_refused = Phrase::ExitCode.is_in(problem)
         && ["unknown flag", "invalid argument \"", "feature gate"].iter().any(|it| problem.contains(it));
     ensure!(!is_refused, "the control plane exits on a flag or a feature gate; correct --spec");
     // Other failures of a pull, such as a rate limit, pass. The words are those of containerd and of CRI-O.
     let is_missing = problem.contains("ImagePull")
-        && !problem.contains(OFFICIAL_IMAGE_FOLLOWS)
+        && !Phrase::OfficialImageFollows.is_in(problem)
         && [": not found", "manifest unknown"].iter().any(|it| problem.contains(it));
     ensure!(
         !is_missing,

@@ -4,6 +4,7 @@
 use api::Image;
 use api::defaults::K0S_IMAGE;
 use api::hosted::PodUser;
+use api::reasons::Phrase;
 use cluster_api::ValidationError;
 use hosted_storage::Location;
 use k8s_openapi::api::core::v1::{CSIPersistentVolumeSource, PersistentVolumeSpec};
@@ -26,9 +27,9 @@ pub fn errors(observed: &Observed, desired: &Desired<'_>) -> Vec<ValidationError
         let official = [K0S_IMAGE, "docker.io/k0sproject/k0s", &observed.operator.image(K0S_IMAGE)];
         if errors.is_empty() && official.contains(&repository) {
             let remedy = format!(
-                "needs {}, which the image {repository} lacks; set spec.image to the image with shared binaries, or \
+                "{}, which the image {repository} lacks; set spec.image to the image with shared binaries, or \
                  leave it out and start the manager with --unpacked-k0s-image",
-                restricted::LAUNCHER
+                Phrase::NeedsLauncher
             );
             errors.push(ValidationError::new(FIELD, "Restricted", remedy));
         }
@@ -121,12 +122,12 @@ pub fn volume_error(
 }
 
 /// What to do if Pod Security or OpenShift refuses a pod. `is_restricted`: the pod was built for that level.
-pub fn remedy(observed: &Observed, is_restricted: bool, refusal: &str) -> Option<&'static str> {
+pub fn remedy(observed: &Observed, is_restricted: bool, refusal: &str) -> Option<String> {
     let by_openshift = refusal.contains("security context constraint");
     if !by_openshift && !refusal.contains("PodSecurity") {
         return None;
     }
-    Some(match (is_restricted, observed.spec.is_restricted()) {
+    let remedy = match (is_restricted, observed.spec.is_restricted()) {
         (true, _) if by_openshift => {
             "allow the manager to get the Namespace, whose annotations give the permitted user IDs, and \
              check spec.podTemplate and spec.patches"
@@ -138,8 +139,9 @@ pub fn remedy(observed: &Observed, is_restricted: bool, refusal: &str) -> Option
              the Pod Security level baseline in the namespace"
         }
         (false, false) if by_openshift || refusal.contains("PodSecurity \"restricted") => {
-            "set spec.podSecurity to Restricted, or allow the level baseline in the namespace"
+            return Some(format!("{}, or allow the level baseline in the namespace", Phrase::SetRestricted));
         }
         (false, false) => "the pods need the Pod Security level baseline, or privileged for a hostPath",
-    })
+    };
+    Some(remedy.to_owned())
 }

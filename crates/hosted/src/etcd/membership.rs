@@ -19,7 +19,7 @@ use crate::hibernation::is_stopped;
 use crate::observed::Observed;
 use crate::observed::members_record::{MembersRecord, Phase, RecordedMember};
 
-pub use step::{DATA_LOST, MemberStep};
+pub use step::{Departure, MemberStep};
 
 /// A learner that has not caught up by then is removed, and another attempt begins.
 const CATCH_UP: SignedDuration = SignedDuration::from_mins(10);

@@ -4,7 +4,7 @@ use api::reasons::cluster::events as event;
 use reconcile::{Effect, Event, PublishWhen};
 
 use super::defragment::Defragment;
-use super::membership::{DATA_LOST, MemberStep};
+use super::membership::{Departure, MemberStep};
 use crate::action::Action;
 use crate::decide::Step;
 use crate::observed::space::Database;
@@ -84,7 +84,7 @@ pub(crate) fn change_members(
         MemberStep::Remove(member, why) => {
             plan.effects.extend(permit.map(|permit| disrupt::remove_member(permit, &member.id)));
             plan.disruptive = true;
-            if *why == DATA_LOST {
+            if *why == Departure::DataLost {
                 let message = format!(
                     "{} lost its data; it is removed from etcd and joins again with an empty volume",
                     member.name

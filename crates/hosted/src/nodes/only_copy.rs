@@ -141,5 +141,7 @@ fn lack_of_room(observed: &Observed) -> Option<String> {
         pod.fact.is_unschedulable()
             && pod.created.is_some_and(|at| observed.now.duration_since(at) >= local_volumes::NODE_TIMEOUT)
     };
-    observed.pod_refusal().or_else(|| observed.etcd_pods.iter().find(waits)?.fact.problem.clone())
+    observed
+        .pod_refusal()
+        .or_else(|| Some(observed.etcd_pods.iter().find(waits)?.fact.problem.as_ref()?.text.clone()))
 }

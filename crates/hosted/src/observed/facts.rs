@@ -1,8 +1,18 @@
 //! What the caches keep of each object: the facts that decisions need. Whole objects would take many times the memory,
 //! and those of Secrets would contain private keys.
 
+mod pod_problem;
 mod pods;
 
+use k8s_openapi::api::apps::v1::{StatefulSetSpec, StatefulSetStatus};
+use k8s_openapi::api::core::v1::{
+    NodeSpec, NodeStatus, PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, ServicePort, ServiceSpec,
+    ServiceStatus,
+};
+use k8s_openapi::api::policy::v1::PodDisruptionBudgetSpec;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -20,6 +30,7 @@ use super::names::{of_root_owner, ordinal};
 use crate::endpoint::facts::routes::Port;
 
 pub(crate) use api::auxiliary_pod::main_container;
+pub use pod_problem::{NO_DATA, PodProblem};
 pub use pods::{PodFact, config_secret};
 pub(crate) use pods::{pod, pod_problem};
 pub use workload::SecretFact;
@@ -101,24 +112,29 @@ impl StatefulSetFact {
 }
 
 /// Reads a StatefulSet.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn set(object: DynamicObject) -> anyhow::Result<StatefulSetFact> {
-    let (spec, status) = (&object.data["spec"], &object.data["status"]);
-    let mut template = spec["template"].to_string();
+pub(crate) fn set(mut object: DynamicObject) -> anyhow::Result<StatefulSetFact> {
+    let (name, generation) = (object.name_any(), object.metadata.generation);
+    let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
+    let go = (!is_ours).then(|| Box::new(StatefulSetShape::of(&name, generation, &object.data)));
+    // The templates are applied again as they are, so they must keep the fields of a newer Kubernetes.
+    let mut as_text = |field| {
+        object.data["spec"].as_object_mut().and_then(|it| it.remove(field)).unwrap_or_default().to_string()
+    };
+    let (mut template, claims) = (as_text("template"), as_text("volumeClaimTemplates"));
     // It is the largest thing that is kept of a cluster.
     template.shrink_to_fit();
-    let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
+    let (spec, status): (StatefulSetSpec, StatefulSetStatus) =
+        (take(&mut object, "spec")?, take(&mut object, "status")?);
+    let when_deleted = spec.persistent_volume_claim_retention_policy.and_then(|it| it.when_deleted);
     Ok(StatefulSetFact {
-        replicas: i32::deserialize(&spec["replicas"]).unwrap_or_default(),
+        replicas: spec.replicas.unwrap_or_default(),
         template,
-        claims: spec["volumeClaimTemplates"].to_string(),
-        current: status["observedGeneration"].as_i64() == object.metadata.generation,
-        update_revision: text(&status["updateRevision"]),
-        deletes_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete",
+        claims,
+        current: status.observed_generation == generation,
+        update_revision: status.update_revision.unwrap_or_default(),
+        deletes_claims: when_deleted.as_deref() == Some("Delete"),
         recorded: false,
-        go: (!is_ours).then(|| {
-            Box::new(StatefulSetShape::of(&object.name_any(), object.metadata.generation, &object.data))
-        }),
+        go,
     })
 }
 
@@ -149,25 +165,24 @@ impl ServiceFact {
 }
 
 /// Reads a Service.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
-    let (spec, status) = (&object.data["spec"], &object.data["status"]);
-    let ports = list(&spec["ports"]);
-    let node_port = |port: &Value| {
-        let number = u16::try_from(port["nodePort"].as_u64()?).ok()?;
-        Some((port["name"].as_str()?.to_owned(), number))
-    };
-    let ips = list(&spec["clusterIPs"]).filter_map(Value::as_str);
-    let cluster_ips: Vec<_> =
-        ips.filter(|ip| !ip.is_empty() && *ip != "None").map(ToOwned::to_owned).collect();
-    let address = |one: &Value| one["ip"].as_str().or(one["hostname"].as_str()).map(ToOwned::to_owned);
-    let mut balancers: Vec<_> = list(&status["loadBalancer"]["ingress"]).filter_map(address).collect();
+pub(crate) fn service(mut object: DynamicObject) -> anyhow::Result<ServiceFact> {
+    let (spec, status): (ServiceSpec, ServiceStatus) =
+        (take(&mut object, "spec")?, take(&mut object, "status")?);
+    let node_port = |port: ServicePort| Some((port.name?, u16::try_from(port.node_port?).ok()?));
+    let mut cluster_ips = spec.cluster_ips.unwrap_or_default();
+    cluster_ips.retain(|ip| !ip.is_empty() && ip != "None");
+    let ingress = status.load_balancer.and_then(|it| it.ingress).unwrap_or_default();
+    let mut balancers: Vec<_> = ingress.into_iter().filter_map(|it| it.ip.or(it.hostname)).collect();
     // A dual-stack load balancer lists one address per family, in any order.
     balancers.sort_by_key(|address| {
         let is_address = address.parse::<IpAddr>().is_ok();
         is_address && cluster_ips.first().is_some_and(|ip| is_ipv6(ip) != is_ipv6(address))
     });
-    Ok(ServiceFact { balancers, cluster_ips, node_ports: ports.filter_map(node_port).collect() })
+    Ok(ServiceFact {
+        balancers,
+        cluster_ips,
+        node_ports: spec.ports.into_iter().flatten().filter_map(node_port).collect(),
+    })
 }
 
 /// A ConfigMap of ours. Only the records of etcd's members and of the data are read.
@@ -188,7 +203,7 @@ pub struct ConfigMapFact {
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub(crate) fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
     let Some(data) = object.data["data"].as_object() else { return Ok(ConfigMapFact::default()) };
-    let members = data.get("members.json").map(text);
+    let members = data.get("members.json").and_then(Value::as_str).map(str::to_owned);
     let keys = data.keys().filter(|key| members.is_some() && *key != "members.json").cloned().collect();
     let blocks_move = object.annotations().contains_key(cluster_api::names::ANNOTATION_BLOCK_MOVE);
     Ok(ConfigMapFact {
@@ -222,28 +237,31 @@ pub struct PvcFact {
 }
 
 /// Reads a PVC.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn claim(object: DynamicObject) -> anyhow::Result<PvcFact> {
-    let (spec, status) = (&object.data["spec"], &object.data["status"]);
+pub(crate) fn claim(mut object: DynamicObject) -> anyhow::Result<PvcFact> {
+    let (spec, status): (PersistentVolumeClaimSpec, PersistentVolumeClaimStatus) =
+        (take(&mut object, "spec")?, take(&mut object, "status")?);
     let condition =
-        |type_: &str| list(&status["conditions"]).find(|one| one["type"] == type_ && one["status"] == "True");
+        |type_: &str| status.conditions.iter().flatten().find(|it| it.type_ == type_ && it.status == "True");
     let error = condition("ControllerResizeError").or_else(|| condition("NodeResizeError"));
     // Provisioners name a volume after the uid of its PVC.
     let is_provisioned = |volume: &str| {
         object.annotations().contains_key("pv.kubernetes.io/bound-by-controller")
             && object.metadata.uid.as_deref().is_some_and(|uid| volume.ends_with(uid))
     };
+    let size = |all: Option<BTreeMap<String, Quantity>>| {
+        all.and_then(|mut all| all.remove("storage")).unwrap_or_default().0
+    };
     Ok(PvcFact {
-        phase: text(&status["phase"]),
-        volume: text(&spec["volumeName"]),
-        class: text(&spec["storageClassName"]),
-        requested: text(&spec["resources"]["requests"]["storage"]),
-        capacity: text(&status["capacity"]["storage"]),
         file_system_pending: condition("FileSystemResizePending")
-            .and_then(|pending| time(&pending["lastTransitionTime"])),
-        is_prefilled: !spec["dataSourceRef"].is_null()
-            || spec["volumeName"].as_str().is_some_and(|volume| !is_provisioned(volume)),
-        resize_error: error.map(|error| text(&error["message"])),
+            .and_then(|it| time(it.last_transition_time.as_ref())),
+        resize_error: error.map(|error| error.message.clone().unwrap_or_default()),
+        is_prefilled: spec.data_source_ref.is_some()
+            || spec.volume_name.as_deref().is_some_and(|volume| !is_provisioned(volume)),
+        phase: status.phase.unwrap_or_default(),
+        volume: spec.volume_name.unwrap_or_default(),
+        class: spec.storage_class_name.unwrap_or_default(),
+        requested: size(spec.resources.and_then(|it| it.requests)),
+        capacity: size(status.capacity),
     })
 }
 
@@ -255,11 +273,10 @@ pub struct BudgetFact {
 }
 
 /// Reads one.
-#[allow(clippy::unnecessary_wraps)] // the signature that a cache needs
 pub(crate) fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
+    let spec: PodDisruptionBudgetSpec = take(&mut object, "spec")?;
     let is_generated = object.labels().contains_key(CLUSTER_UID);
-    let selector = object.data.pointer_mut("/spec/selector").filter(|_| !is_generated).map(Value::take);
-    Ok(BudgetFact { selector: selector.and_then(|selector| serde_json::from_value(selector).ok()) })
+    Ok(BudgetFact { selector: spec.selector.filter(|_| !is_generated) })
 }
 
 /// A node of the management cluster.
@@ -293,21 +310,20 @@ fn is_ipv6(address: &str) -> bool {
 }
 
 /// Reads a node.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub(crate) fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
-    let status = &object.data["status"];
-    let ready = list(&status["conditions"]).find(|one| one["type"] == "Ready");
+pub(crate) fn node(mut object: DynamicObject) -> anyhow::Result<NodeFact> {
+    let (spec, status): (NodeSpec, NodeStatus) = (take(&mut object, "spec")?, take(&mut object, "status")?);
+    let ready = status.conditions.iter().flatten().find(|it| it.type_ == "Ready");
     let of = |type_: &str, fits: fn(&str) -> bool| {
-        let all = list(&status["addresses"]).filter(|one| one["type"] == type_);
-        all.map(|one| text(&one["address"])).find(|address| !address.is_empty() && fits(address))
+        let all = status.addresses.iter().flatten().filter(|it| it.type_ == type_);
+        all.map(|it| &it.address).find(|address| !address.is_empty() && fits(address)).cloned()
     };
     let outside = |fits: fn(&str) -> bool| {
         of("ExternalIP", fits).or_else(|| of("ExternalDNS", |_| true)).or_else(|| of("InternalIP", fits))
     };
     Ok(NodeFact {
-        schedulable: object.data["spec"]["unschedulable"] != true,
-        ready: ready.is_some_and(|ready| ready["status"] == "True"),
-        since: ready.and_then(|ready| time(&ready["lastTransitionTime"])),
+        schedulable: spec.unschedulable != Some(true),
+        ready: ready.is_some_and(|it| it.status == "True"),
+        since: ready.and_then(|it| time(it.last_transition_time.as_ref())),
         ipv4: outside(|address| !is_ipv6(address)),
         ipv6: outside(is_ipv6),
     })
@@ -403,15 +419,20 @@ impl<F> Object<F> {
     }
 }
 
-fn text(value: &Value) -> String {
-    value.as_str().unwrap_or_default().to_owned()
-}
-
 /// The items of a list; none if it is absent.
 pub(crate) fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-fn time(value: &Value) -> Option<Timestamp> {
-    value.as_str()?.parse().ok()
+/// Decodes the spec or the status of an object. One that fails is left out of its cache, and fails a live read.
+pub(crate) fn take<Part: DeserializeOwned + Default>(
+    object: &mut DynamicObject,
+    field: &str,
+) -> anyhow::Result<Part> {
+    let part = object.data.get_mut(field).map_or_default(Value::take);
+    Ok(serde_json::from_value::<Option<Part>>(part)?.unwrap_or_default())
+}
+
+fn time(time: Option<&Time>) -> Option<Timestamp> {
+    time.map(|time| time.0)
 }

@@ -82,5 +82,5 @@ pub(crate) fn add_to(map: &mut DynamicObject, desired: &Desired<'_>) {
 
 /// Whether a pod has refused its volume.
 pub(crate) fn has_refused(pod: &Object<PodFact>) -> bool {
-    pod.fact.cause().is_some_and(|cause| cause.contains("(exit code 65)"))
+    pod.fact.failure().is_some_and(|it| it.exit_code == Some(65))
 }

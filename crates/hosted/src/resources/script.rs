@@ -1,5 +1,6 @@
 //! The script that starts k0s.
 
+use crate::observed::facts::NO_DATA;
 use api::defaults::Backend;
 use cluster_api::ValidationError;
 use k0s::{Stacks, Version};
@@ -115,7 +116,10 @@ pub fn is_guarded(set: &Object<StatefulSetFact>) -> bool {
 
 /// Whether a pod has refused to start for that reason.
 pub fn found_no_data(pod: &Object<PodFact>) -> bool {
-    pod.fact.problem.as_ref().is_some_and(|problem| problem.ends_with("(exit code 66)"))
+    pod.fact
+        .problem
+        .as_ref()
+        .is_some_and(|problem| problem.exit_code == Some(NO_DATA) && !problem.is_of_another_container)
 }
 
 /// The script.

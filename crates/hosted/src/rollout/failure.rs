@@ -58,7 +58,7 @@ pub fn of(observed: &Observed, which: StatefulSetRole, former: &Value) -> Option
     })?;
     let otherwise =
         if displaces_etcd { "its requests leave no room for etcd" } else { "it is not Ready in time" };
-    let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or(otherwise);
+    let why = pod.fact.last_failure.as_ref().map(|it| &*it.text).or(pod.fact.cause()).unwrap_or(otherwise);
     Some(format!("{} cannot start: {why}", pod.name))
 }
 

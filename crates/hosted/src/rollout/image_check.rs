@@ -151,9 +151,9 @@ pub fn remedy(observed: &Observed) -> String {
 }
 
 fn remedy_of_own_build(observed: &Observed, pod: &Object<PodFact>) -> Option<String> {
-    const NOT_FOUND: &str = "(exit code 127)";
+    const NOT_FOUND: i32 = 127;
     let (image, launcher) = (&pod.fact.image, restricted::LAUNCHER);
-    if pod.fact.cause().is_some_and(|cause| cause.contains(NOT_FOUND) && cause.contains(launcher)) {
+    if pod.fact.failure().is_some_and(|it| it.exit_code == Some(NOT_FOUND) && it.text.contains(launcher)) {
         // Nodes do not pull a tag again that they have.
         return Some(format!(
             "; the image lacks {launcher}, which spec.podSecurity: Restricted needs; build the recommended image with it \
@@ -161,7 +161,7 @@ fn remedy_of_own_build(observed: &Observed, pod: &Object<PodFact>) -> Option<Str
         ));
     }
     if gives_way(observed, &pod.fact) {
-        return Some(format!("; {}", api::reasons::cluster::OFFICIAL_IMAGE_FOLLOWS));
+        return Some(format!("; {}", api::reasons::Phrase::OfficialImageFollows));
     }
     (pod.fact.lacks_own_image() && is_own_build(observed, image))
         .then(|| format!("; build the recommended image for this version of k0s, and publish it as {image}"))

@@ -122,7 +122,7 @@ impl Missing<'_> {
     }
 
     fn security_remedy(&self, observed: &Observed, why: &str) -> Option<String> {
-        pod_security::remedy(observed, restricted::is_in(self.set), why).map(str::to_owned)
+        pod_security::remedy(observed, restricted::is_in(self.set), why)
     }
 
     /// A PVC that the pod lacks, as its StatefulSet would create it before the pod.

@@ -240,7 +240,7 @@ impl Rollout<'_> {
             self.pods.iter().filter(|pod| self.is_current(pod) && pod.fact.ready_since.is_none());
         let late = |pod: &&&Object<PodFact>| self.deadline_of(pod).is_some_and(|until| until <= self.now);
         if let Some(pod) = unready.clone().find(|pod| pod.fact.lacks_image()) {
-            return Some(format!("{} cannot start: {}", pod.name, pod.fact.problem.as_deref()?));
+            return Some(format!("{} cannot start: {}", pod.name, pod.fact.problem.as_ref()?.text));
         }
         let pod = unready.find(late)?;
         let why = pod.fact.cause().unwrap_or("it runs, but its readiness probe fails");
@@ -287,7 +287,7 @@ impl Rollout<'_> {
 
 /// Whether the container of a pod has failed several times.
 fn crashes(pod: &Object<PodFact>) -> bool {
-    pod.fact.problem.as_deref().is_some_and(|problem| problem.starts_with("CrashLoopBackOff"))
+    pod.fact.problem.as_ref().is_some_and(|problem| problem.reason == "CrashLoopBackOff")
 }
 
 impl Expiry {

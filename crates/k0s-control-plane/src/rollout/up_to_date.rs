@@ -96,10 +96,10 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         found.others.extend(user_data::change(observed, machine));
         found.others.extend(certificates::change(observed, machine));
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
-            found.repeats |= why == EXPIRING
+            found.repeats |= why == Deadline::Certificates
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
                 && at.duration_since(machine.created()) < DAY;
-            found.others.push(why.to_owned());
+            found.others.push(why.message().to_owned());
         }
         found.arrived_outdated = found.repeats && is_of_present_spec;
         found
@@ -151,16 +151,31 @@ fn with_former_download(spec: &K0sConfigSpec, machine: &OwnMachine) -> Option<St
     Some(config_hash(&K0sConfigSpec { download_url, download_sha256, ..spec.clone() }))
 }
 
-const EXPIRING: &str = "its certificates expire within spec.rollout.before.certificatesExpiryDays";
+/// What makes a Machine outdated by time alone.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Deadline {
+    RolloutAfter,
+    Certificates,
+}
+
+impl Deadline {
+    fn message(self) -> &'static str {
+        match self {
+            Self::RolloutAfter => "it is older than spec.rollout.after",
+            Self::Certificates => "its certificates expire within spec.rollout.before.certificatesExpiryDays",
+        }
+    }
+}
 
 /// When time alone makes a Machine outdated, and why.
-pub fn rollout_times(observed: &Observed, machine: &OwnMachine) -> Vec<(Timestamp, &'static str)> {
+pub fn rollout_times(observed: &Observed, machine: &OwnMachine) -> Vec<(Timestamp, Deadline)> {
     let spec = &observed.object.spec;
     let after = spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
-    let after = after
-        .filter(|after| machine.created() < *after)
-        .map(|at| (at, "it is older than spec.rollout.after"));
-    after.into_iter().chain(replaced_for_expiry(observed, machine).map(|at| (at, EXPIRING))).collect()
+    let after = after.filter(|after| machine.created() < *after).map(|at| (at, Deadline::RolloutAfter));
+    after
+        .into_iter()
+        .chain(replaced_for_expiry(observed, machine).map(|at| (at, Deadline::Certificates)))
+        .collect()
 }
 
 /// When `certificatesExpiryDays` makes a Machine outdated. The better estimate in `certificates` is not used, because

@@ -156,11 +156,7 @@ fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
     })
 }
 
-#[allow(
-    clippy::unnecessary_wraps,
-    clippy::needless_pass_by_value,
-    reason = "the signature that a cache needs"
-)]
 fn is_ready(deployment: DynamicObject) -> anyhow::Result<bool> {
-    Ok(deployment.data["status"]["readyReplicas"].as_i64() > Some(0))
+    let status = deployment.try_parse::<Deployment>()?.status;
+    Ok(status.and_then(|it| it.ready_replicas) > Some(0))
 }

@@ -38,5 +38,6 @@ condition! {
         next: "The controller tries again, at least every five minutes.",
         remedy: "If this lasts, check that the control plane pods are Ready, and that no NetworkPolicy \
                  or firewall keeps the manager from reaching the API.",
+        rank: Symptom,
     }
 }

@@ -13,6 +13,7 @@ condition! {
         meaning: "The cluster has no pods, as spec.hibernate asks for.",
         next: "The controller starts the pods when spec.hibernate is false again.",
         remedy: "",
+        rank: Cause,
     }
     RESTORING "Restoring" {
         meaning: "The cluster is down while a Snapshot is restored, or while etcd restarts from one member.",
@@ -30,5 +31,6 @@ condition! {
         next: "The controller waits until a replica is Ready.",
         remedy: "If this lasts more than a few minutes, look for the cause with `kubectl describe pod \
                  POD` and `kubectl logs POD -c controller`.",
+        rank: Outage,
     }
 }

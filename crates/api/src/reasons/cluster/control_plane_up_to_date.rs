@@ -20,6 +20,7 @@ condition! {
         meaning: "The cluster is hibernated, so changes of the spec reach no pod yet.",
         next: "The controller starts the pods when spec.hibernate is false again.",
         remedy: "",
+        rank: Cause,
     }
     PENDING_CHANGE "PendingChange" {
         meaning: "A change has not reached a pod whose database is on an emptyDir, or pods that were \
@@ -40,6 +41,7 @@ condition! {
                working pod template where that is safe.",
         remedy: "Read the failing pod's events with `kubectl describe pod POD` and its log with `kubectl \
                  logs POD --previous`. Then correct or revert the change of the spec.",
+        rank: Failure,
     }
     VOLUMES_GROWING "VolumesGrowing" {
         meaning: "The volumes of etcd or of the control plane are smaller than the spec asks for.",

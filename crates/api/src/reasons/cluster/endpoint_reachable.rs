@@ -15,6 +15,7 @@ condition! {
         remedy: "Correct the address, its DNS record or its load balancer. If the address works for \
                  clients and only the manager has no route to it, set the annotation \
                  k0smotron.io/check-endpoint to false.",
+        rank: Endpoint,
     }
     ENDPOINT_FOREIGN "EndpointForeign" {
         meaning: "A server without this cluster's certificate answers at the API's published address.",
@@ -25,6 +26,7 @@ condition! {
         meaning: "The API's published address used to lead to this cluster, and no longer does.",
         next: "The controller checks again every minute.",
         remedy: "Repair the load balancer or the DNS record of the address.",
+        rank: Endpoint,
     }
     NOT_CHECKED "NotChecked" {
         meaning: "The address is a loopback or link-local one, which the manager does not dial.",

@@ -19,6 +19,7 @@ condition! {
         meaning: "The cluster is hibernated, so no member runs.",
         next: "The controller starts the pods when spec.hibernate is false again.",
         remedy: "",
+        rank: Cause,
     }
     RESTARTING "Restarting" {
         meaning: "The pod of one member is being replaced, and shows no error.",
@@ -41,6 +42,7 @@ condition! {
         next: "The controller waits for the member, and replaces it if its PVC is gone.",
         remedy: "Find out why the member is down with `kubectl describe pod POD` and `kubectl logs POD \
                  -c etcd`. Replace the member only if its volume is lost, as docs/storage.md describes.",
+        rank: Failure,
     }
     QUORUM_LOST "QuorumLost" {
         meaning: "Too few members are Ready, so etcd accepts no writes.",
@@ -48,12 +50,14 @@ condition! {
         remedy: "Get the etcd pods running again, and do not delete their PVCs. If their volumes are \
                  lost, restart etcd from a surviving member with `kubectl k0smotron recover`, or restore \
                  a backup. See docs/lost.md.",
+        rank: Failure,
     }
     RECOVERING "Recovering" {
         meaning: "The quorum is lost, and etcd restarts from one member, as a user has asked.",
         next: "When the API works again, the controller deletes the other members' PVCs, and adds new \
                members.",
         remedy: "",
+        rank: Cause,
     }
     MEMBERSHIP_UNKNOWN "MembershipUnknown" {
         meaning: "The controller cannot tell which members etcd has. Either etcd has data, but no member \
@@ -63,5 +67,6 @@ condition! {
         remedy: "Find out why the etcd pods are not Ready with `kubectl describe pod POD` and `kubectl \
                  logs POD -c etcd`. If you have restored etcd on purpose, delete the PVCs that the \
                  message names.",
+        rank: Failure,
     }
 }

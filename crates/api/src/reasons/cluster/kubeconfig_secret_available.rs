@@ -13,6 +13,7 @@ condition! {
         meaning: "The Secret does not exist yet, because no replica has been Ready.",
         next: "The controller creates it when the first replica is Ready.",
         remedy: "",
+        rank: Outage,
     }
     NOT_OURS "NotOurs" {
         meaning: "Somebody else has created a Secret with the name that the kubeconfig needs.",

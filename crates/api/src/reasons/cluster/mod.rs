@@ -48,6 +48,3 @@ pub(super) const KIND: super::KindReasons = super::KindReasons {
     ],
     events: events::ALL,
 };
-
-/// Ends the message about an image that cannot be pulled, if the manager helps itself. The plugin then goes on waiting.
-pub const OFFICIAL_IMAGE_FOLLOWS: &str = "the cluster takes the official image instead";

@@ -8,6 +8,7 @@ condition! {
         meaning: "Workers reach the API at the address of one node.",
         next: "When that node is replaced, all workers must join again.",
         remedy: "Set spec.externalAddress to a name that leads to all nodes, or use a load balancer.",
+        rank: Remark,
     }
     ADDRESS_NEEDED "AddressNeeded" {
         meaning: "Workers of this new cluster would reach the API at the address of one of several nodes.",
@@ -26,6 +27,7 @@ condition! {
         remedy: "Delete the pod of one member on that node or in that zone, so that it is scheduled \
                  elsewhere. If its volume cannot follow, replace the member, as docs/storage.md \
                  describes.",
+        rank: Remark,
     }
     VOLUMES_DELETED "VolumesDeleted" {
         meaning: "PVCs of the database have been deleted, and Kubernetes keeps them only as long as \

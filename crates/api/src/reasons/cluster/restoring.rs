@@ -15,6 +15,7 @@ condition! {
         next: "The restore continues when the Snapshot is Ready.",
         remedy: "Compare spec.restore.snapshot with `kubectl get snapshots.k0smotron.io`. If the \
                  Snapshot exists only in the bucket, apply the manifest that is stored beside its file.",
+        rank: Remark,
     }
     REFUSED "Refused" {
         meaning: "The Snapshot cannot be restored into this cluster. No data was changed.",

@@ -10,6 +10,7 @@ condition! {
         remedy: "Enlarge the database's volume, or raise etcd's --quota-backend-bytes if that is the \
                  limit. With etcd, you can delete objects in the workload cluster instead. See \"A full \
                  database\" in docs/storage.md.",
+        rank: Remark,
     }
     FULL "Full" {
         meaning: "The etcd database has reached its quota, and refuses writes.",

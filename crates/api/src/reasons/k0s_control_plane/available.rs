@@ -19,5 +19,6 @@ condition! {
         next: "The manager keeps trying, and neither creates nor deletes Machines.",
         remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
                  controllers, and that k0s is running on their hosts.",
+        rank: Outage,
     }
 }

@@ -10,5 +10,6 @@ condition! {
         remedy: "Run `systemctl restart k0scontroller` on the host, and wait until the controller is \
                  healthy. Then record the restart with the `kubectl annotate` command in the message. \
                  Repeat that for each controller.",
+        rank: Remark,
     }
 }

@@ -15,6 +15,7 @@ condition! {
         next: "The manager waits.",
         remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
                  To replace the controller instead, run `kubectl delete machine NAME`.",
+        rank: Failure,
     }
     CONNECTION_DOWN "ConnectionDown" {
         meaning: "The manager cannot read the controllers' leases, because the workload cluster's API \
@@ -22,5 +23,6 @@ condition! {
         next: "The manager keeps trying.",
         remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
                  controllers, and that k0s is running on their hosts.",
+        rank: Outage,
     }
 }

@@ -14,5 +14,6 @@ condition! {
         next: "No Machine moves by itself.",
         remedy: "Once the emptier failure domain can provide a host, delete the Machine that the message \
                  names, so that it is replaced there.",
+        rank: Remark,
     }
 }

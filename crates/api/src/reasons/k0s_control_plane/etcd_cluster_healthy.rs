@@ -14,18 +14,21 @@ condition! {
         next: "The manager waits.",
         remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
                  To replace the controller instead, run `kubectl delete machine NAME`.",
+        rank: Failure,
     }
     QUORUM_AT_RISK "QuorumAtRisk" {
         meaning: "An etcd member is unhealthy, and another failure would cost etcd its quorum.",
         next: "The manager waits.",
         remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
                  To replace the controller instead, run `kubectl delete machine NAME`.",
+        rank: Failure,
     }
     QUORUM_LOST "QuorumLost" {
         meaning: "Too few etcd members are running for a quorum, so the API is down.",
         next: "The manager neither creates nor deletes Machines.",
         remedy: "Start the lost hosts again. If they are gone for good, follow \"Lost quorum\" in \
                  docs/controller-failures.md.",
+        rank: Failure,
     }
     LEARNER_PRESENT "LearnerPresent" {
         meaning: "All etcd members are healthy, and another one is joining.",
@@ -44,6 +47,7 @@ condition! {
         next: "The manager removes such a member if it can reach port 2380 of the controllers.",
         remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
                  to no controller. See \"Failed joins\" in docs/controller-failures.md.",
+        rank: Failure,
     }
     CONNECTION_DOWN "ConnectionDown" {
         meaning: "The manager cannot read the list of etcd members, because the workload cluster's API \
@@ -51,5 +55,6 @@ condition! {
         next: "The manager keeps trying.",
         remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
                  controllers, and that k0s is running on their hosts.",
+        rank: Outage,
     }
 }

@@ -13,5 +13,6 @@ condition! {
         meaning: "Some Machines differ from the current spec. The message lists the differences.",
         next: "The condition Reconciled shows what the manager does next.",
         remedy: "",
+        rank: Remark,
     }
 }

@@ -91,12 +91,14 @@ condition! {
                finish.",
         remedy: "Check that the load balancer of the Cluster's spec.controlPlaneEndpoint leads to the \
                  controllers, and that k0s is running on their hosts.",
+        rank: Outage,
     }
     QUORUM_LOST "QuorumLost" {
         meaning: "Too few etcd members are running for a quorum, so the API is down.",
         next: "The manager neither creates nor deletes Machines.",
         remedy: "Start the lost hosts again. If they are gone for good, follow \"Lost quorum\" in \
                  docs/controller-failures.md.",
+        rank: Failure,
     }
     ALL_CONTROLLERS_LOST "AllControllersLost" {
         meaning: "The cluster was initialized, but none of its controller Machines exists any more.",
@@ -120,6 +122,7 @@ condition! {
         next: "The manager waits.",
         remedy: "Read /var/log/k0smotron-bootstrap.log and `journalctl -u k0scontroller` on its host. \
                  Fix the error, and then delete the Machine so that it is replaced.",
+        rank: Failure,
     }
     JOIN_FAILED "JoinFailed" {
         meaning: "A component of a new controller cannot start, so its host has given up the join.",
@@ -133,6 +136,7 @@ condition! {
         remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
                  to no controller. Then give the annotation k0smotron.io/retry-join a new value. See \"Failed \
                  joins\" in docs/controller-failures.md.",
+        rank: Failure,
     }
     WAITING_FOR_LEAVE "WaitingForLeave" {
         meaning: "A controller is leaving etcd, or its Node is being drained.",
@@ -166,6 +170,7 @@ condition! {
         next: "Meanwhile the manager does not scale up, and removes no healthy controller to scale down.",
         remedy: "Repair the controller's host, where `journalctl -u k0scontroller` shows why k0s fails. \
                  To replace the controller instead, run `kubectl delete machine NAME`.",
+        rank: Failure,
     }
     MEMBER_WITHOUT_MACHINE "MemberWithoutMachine" {
         meaning: "An etcd member has no Machine, or its Machine is being deleted.",
@@ -179,6 +184,7 @@ condition! {
         next: "The manager keeps that Machine until enough other controllers are healthy.",
         remedy: "Repair the hosts of the unhealthy controllers, or delete their Machines so that they \
                  are replaced.",
+        rank: Failure,
     }
     LEAVE_NEEDS_SURVIVING_QUORUM "LeaveNeedsSurvivingQuorum" {
         meaning: "With this k0s version, going from two controllers to one would destroy etcd's quorum.",
@@ -208,6 +214,7 @@ condition! {
         next: "The manager stops the rollout, but still replaces failed controllers.",
         remedy: "Read the failing component in the condition ControlPlaneComponentsHealthy, and correct \
                  or revert the change of the spec.",
+        rank: Failure,
     }
     ROLLOUT_LOOP "RolloutLoop" {
         meaning: "A Machine that was just created from the current spec already differs from it, so a \

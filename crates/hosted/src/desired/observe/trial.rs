@@ -116,7 +116,7 @@ impl Hosted {
             let remedy = pod_security::remedy(observed, observed.spec.is_restricted(), &status.message);
             let of_label = "set a required label in metadata.labels, and for pods in the podTemplate";
             let is_of_label = status.message.contains("denied") && status.message.contains("label");
-            let remedy = remedy.or(is_of_label.then_some(of_label));
+            let remedy = remedy.as_deref().or(is_of_label.then_some(of_label));
             let remedy = remedy.map_or_default(|remedy| format!("; {remedy}"));
             let message =
                 format!("the API server refuses an object generated from it: {}{remedy}", status.message);

@@ -1,9 +1,11 @@
 //! What the caches keep of Ingresses and TLSRoutes.
 
+use crate::observed::facts::take;
 use api::HostedControlPlaneSpec;
 use api::reasons::cluster::reconciled;
 use cluster_api::{Reason, ValidationError};
 use jiff::Timestamp;
+use k8s_openapi::api::networking::v1::{IngressRule, IngressSpec};
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
@@ -103,30 +105,17 @@ pub struct RouteFact {
 }
 
 /// Reads one of them.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
-    let spec = &object.data["spec"];
+pub fn route(mut object: DynamicObject) -> anyhow::Result<RouteFact> {
     // The items of a list have no kind.
-    let is_ingress = spec.get("parentRefs").is_none();
-    let host = |name: &Value, to_api: bool| {
-        Some(Host {
-            port: if to_api { Port::Api } else { Port::Konnectivity },
-            name: name.as_str()?.to_owned(),
-        })
-    };
-    let of_rules = list(&spec["rules"]).filter_map(|rule| {
-        host(
-            &rule["host"],
-            rule["http"]["paths"][0]["backend"]["service"]["port"]["name"] == Port::Api.name(),
-        )
-    });
+    if object.data["spec"].get("parentRefs").is_none() {
+        return Ok(ingress(take(&mut object, "spec")?));
+    }
+    // k8s-openapi has no types of the Gateway API.
+    let spec = &object.data["spec"];
     let cluster = object.labels().get("cluster").map_or("", String::as_str);
     let to_api = object.name_any() == Names::new(cluster).tls_route(Port::Api.name());
-    let hosts = of_rules
-        .chain(list(&spec["hostnames"]).filter_map(|name| host(name, to_api)))
-        .take(MOST_HOSTS)
-        .collect();
-    let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
+    let hosts = list(&spec["hostnames"]).filter_map(Value::as_str).map(|name| host(name.to_owned(), to_api));
+    let mut fact = RouteFact { hosts: hosts.take(MOST_HOSTS).collect(), ..RouteFact::default() };
     // A controller that has stopped leaves its answer behind.
     let is_desired = |parent: &&Value| {
         list(&spec["parentRefs"]).any(|desired| desired["name"] == parent["parentRef"]["name"])
@@ -148,6 +137,20 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
         }
     }
     Ok(fact)
+}
+
+fn ingress(spec: IngressSpec) -> RouteFact {
+    let of_rule = |rule: IngressRule| {
+        let service = rule.http.and_then(|it| it.paths.into_iter().next()?.backend.service);
+        let port = service.and_then(|it| it.port?.name);
+        Some(host(rule.host?, port.as_deref() == Some(Port::Api.name())))
+    };
+    let hosts = spec.rules.into_iter().flatten().filter_map(of_rule).take(MOST_HOSTS).collect();
+    RouteFact { is_ingress: true, hosts, ..RouteFact::default() }
+}
+
+fn host(name: String, to_api: bool) -> Host {
+    Host { port: if to_api { Port::Api } else { Port::Konnectivity }, name }
 }
 
 #[cfg(test)]

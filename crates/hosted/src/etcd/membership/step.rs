@@ -10,11 +10,6 @@ use crate::observed::members_record::{MembersRecord, Phase, RecordedLearner};
 use crate::observed::names::ordinal;
 use crate::preflight::permits::Disruption;
 
-/// Why a member is removed whose volume is lost.
-pub const DATA_LOST: &str = "its data is lost";
-/// Why a member is removed that works.
-const FEWER_DESIRED: &str = "fewer members are needed";
-
 /// What is done next about the members of etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberStep {
@@ -31,7 +26,7 @@ pub enum MemberStep {
     /// Move the leadership away from this member.
     MoveLeader(Member),
     /// Remove this member from etcd, for this reason.
-    Remove(Member, &'static str),
+    Remove(Member, Departure),
     /// Delete the PVC of this pod, because etcd never accepts its data again.
     DeleteClaim(String),
     /// Delete this pod, which is no member: it uses a PVC that must be deleted, or started before it was recorded.
@@ -44,6 +39,28 @@ pub enum MemberStep {
     QuorumLost(String),
     /// There is data, and nobody knows to which members it belongs.
     Unknown(String),
+}
+
+/// Why a member leaves etcd.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Departure {
+    ScaleDown,
+    DataLost,
+    TooSlow,
+    NodeDrained,
+    AskedFor,
+}
+
+impl std::fmt::Display for Departure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::ScaleDown => "fewer members are needed",
+            Self::DataLost => "its data is lost",
+            Self::TooSlow => "it did not catch up within ten minutes",
+            Self::NodeDrained => "its volume is on a node that is being drained",
+            Self::AskedFor => "a user asked for its replacement",
+        })
+    }
 }
 
 impl fmt::Display for MemberStep {
@@ -224,13 +241,13 @@ impl Membership {
             return quorum_lost(healthy, voters.len());
         }
         if joining.since.checked_add(CATCH_UP).is_ok_and(|until| until <= self.now) {
-            return MemberStep::Remove(learner.clone(), "it did not catch up within ten minutes");
+            return MemberStep::Remove(learner.clone(), Departure::TooSlow);
         }
         if self.may_shrink && ordinal(name).is_some_and(|ordinal| ordinal >= self.desired) {
-            return MemberStep::Remove(learner.clone(), FEWER_DESIRED);
+            return MemberStep::Remove(learner.clone(), Departure::ScaleDown);
         }
         if !joining.claim.is_empty() && present.as_ref() != Some(&joining.claim) {
-            return MemberStep::Remove(learner.clone(), DATA_LOST);
+            return MemberStep::Remove(learner.clone(), Departure::DataLost);
         }
         let needed = new_record.pods();
         if self.replicas.is_some_and(|replicas| replicas < needed) {
@@ -284,7 +301,7 @@ impl Membership {
             if voters.len() == 1 || healthy < quorum(voters.len()) {
                 return Some(quorum_lost(healthy, voters.len()));
             }
-            return Some(MemberStep::Remove((*member).clone(), DATA_LOST));
+            return Some(MemberStep::Remove((*member).clone(), Departure::DataLost));
         }
         let without_member = (0..self.replicas.unwrap_or_default())
             .map(|ordinal| format!("{}-{ordinal}", self.set))
@@ -310,9 +327,9 @@ impl Membership {
         Some(if member.leader {
             MemberStep::MoveLeader(member.clone())
         } else if self.leaving.as_ref() == Some(&member.name) {
-            MemberStep::Remove(member.clone(), "its volume is on a node that is being drained")
+            MemberStep::Remove(member.clone(), Departure::NodeDrained)
         } else {
-            MemberStep::Remove(member.clone(), "a user asked for its replacement")
+            MemberStep::Remove(member.clone(), Departure::AskedFor)
         })
     }
 
@@ -356,7 +373,7 @@ impl Membership {
             return if last.leader {
                 MemberStep::MoveLeader((*last).clone())
             } else {
-                MemberStep::Remove((*last).clone(), FEWER_DESIRED)
+                MemberStep::Remove((*last).clone(), Departure::ScaleDown)
             };
         }
         if healthy < quorum(voters.len()) {

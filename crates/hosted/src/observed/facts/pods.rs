@@ -1,11 +1,12 @@
 //! Facts of pods.
 
 use jiff::{SignedDuration, Timestamp};
-use kube::api::DynamicObject;
+use k8s_openapi::api::core::v1::{PodSpec, PodStatus};
+use kube::api::{DynamicObject, ObjectMeta};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Object, main_container, text, time};
+use super::{Object, PodProblem, main_container, take, time};
 
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,9 +33,9 @@ pub struct PodFact {
     /// Since when that container has been running.
     pub running_since: Option<Timestamp>,
     /// Why it does not run, as the scheduler or the kubelet reports it.
-    pub problem: Option<String>,
+    pub problem: Option<PodProblem>,
     /// How that container has failed before, if the pod is not Ready. Unlike `problem`, it stays during the next attempt.
-    pub last_failure: Option<String>,
+    pub last_failure: Option<PodProblem>,
     /// When its last attempt that has ended began.
     pub last_attempt: Option<Timestamp>,
     /// Velero is still copying files into its volumes.
@@ -44,24 +45,29 @@ pub struct PodFact {
 }
 
 impl PodFact {
-    /// Why it is not Ready, as far as that is known.
+    /// Why the pod is not Ready, as far as that is known.
     pub fn cause(&self) -> Option<&str> {
-        self.problem.as_deref().or(self.last_failure.as_deref())
+        self.failure().map(|it| &*it.text)
     }
 
-    /// Whether an image cannot be pulled. The kubelet reports the second reason between two attempts.
+    /// The present problem of the pod, or else the last one.
+    pub fn failure(&self) -> Option<&PodProblem> {
+        self.problem.as_ref().or(self.last_failure.as_ref())
+    }
+
+    /// Whether an image cannot be pulled.
     pub(crate) fn lacks_image(&self) -> bool {
-        self.problem.as_deref().is_some_and(is_about_image)
+        self.problem.as_ref().is_some_and(PodProblem::is_about_image)
     }
 
-    /// Whether that is the image of k0s or etcd, and not that of another container.
+    /// Whether the image of k0s or etcd cannot be pulled, and not that of another container.
     pub(crate) fn lacks_own_image(&self) -> bool {
-        self.lacks_image() && self.problem.as_ref().is_some_and(|it| !it.contains(" (container "))
+        self.problem.as_ref().is_some_and(|it| it.is_about_image() && !it.is_of_another_container)
     }
 
-    /// What the kubelet lacks for it, such as `OutOfcpu` or `OutOfpods`. The scheduler would not have sent it there.
+    /// What the kubelet lacks for the pod, such as `OutOfcpu` or `OutOfpods`. The scheduler would not have sent it there.
     pub(crate) fn rejection(&self) -> Option<&str> {
-        self.problem.as_deref().filter(|it| it.starts_with(OUT_OF))
+        self.problem.as_ref().filter(|it| it.is_rejection()).map(|it| &*it.text)
     }
 
     /// Whether the scheduler finds no node for it.
@@ -71,7 +77,7 @@ impl PodFact {
 
     /// Whether that is so, and the scheduler's message has this reason for some node.
     pub(crate) fn is_unschedulable_for(&self, reason: &str) -> bool {
-        self.node.is_none() && self.problem.as_ref().is_some_and(|problem| problem.contains(reason))
+        self.node.is_none() && self.problem.as_ref().is_some_and(|problem| problem.text.contains(reason))
     }
 
     /// Whether a container has failed, now or in an earlier attempt.
@@ -95,116 +101,56 @@ impl PodFact {
 
     /// Whether a container has run and failed.
     pub(crate) fn has_exited(&self) -> bool {
-        self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))
+        self.problem.as_ref().is_some_and(|problem| problem.exit_code.is_some())
     }
 }
 
-const OUT_OF: &str = "OutOf";
 const ONE_SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 /// Reads a pod.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
-    let (spec, status) = (&object.data["spec"], &object.data["status"]);
-    let condition = |type_: &str| status["conditions"].as_array()?.iter().find(|one| one["type"] == type_);
-    let ready = condition("Ready").filter(|ready| ready["status"] == "True");
-    let changed = condition("Ready").and_then(|ready| time(&ready["lastTransitionTime"]));
+pub fn pod(mut object: DynamicObject) -> anyhow::Result<PodFact> {
+    // Pod templates are JSON, and these two questions are asked of them too.
+    let (main, config) = (main_container(&object.data["spec"]), config_secret(&object.data["spec"]));
+    let [name, image] = ["name", "image"].map(|key| main[key].as_str().unwrap_or_default().to_owned());
+    let (spec, status): (PodSpec, PodStatus) = (take(&mut object, "spec")?, take(&mut object, "status")?);
+    let ObjectMeta { labels, annotations, deletion_timestamp, deletion_grace_period_seconds, .. } =
+        object.metadata;
+    let condition = |type_: &str| status.conditions.iter().flatten().find(|it| it.type_ == type_);
+    let is_ready = condition("Ready").is_some_and(|it| it.status == "True");
+    let changed = condition("Ready").and_then(|it| time(it.last_transition_time.as_ref()));
+    let started = time(status.start_time.as_ref());
     // The kubelet reports a pod as not Ready as soon as it begins to start it. A later time means that the pod has been
     // Ready since.
-    let began = time(&status["startTime"]).and_then(|began| began.checked_add(ONE_SECOND).ok());
-    let labels = object.metadata.labels.unwrap_or_default();
-    let main = main_container(spec);
-    let container =
-        status["containerStatuses"].as_array().into_iter().flatten().find(|one| one["name"] == main["name"]);
-    let unscheduled = condition("PodScheduled").filter(|scheduled| scheduled["status"] == "False");
+    let began = started.and_then(|began| began.checked_add(ONE_SECOND).ok());
+    let container = status.container_statuses.iter().flatten().find(|it| it.name == name);
+    let [state, last_state] =
+        [container.and_then(|it| it.state.as_ref()), container.and_then(|it| it.last_state.as_ref())];
+    let unscheduled = condition("PodScheduled").filter(|it| it.status == "False");
     Ok(PodFact {
-        revision: labels.get("controller-revision-hash").cloned().unwrap_or_default(),
-        ready_since: ready.and(changed),
-        unready_since: changed
-            .filter(|changed| ready.is_none() && began.is_some_and(|began| *changed > began)),
-        node: spec["nodeName"].as_str().map(str::to_owned),
-        started: time(&status["startTime"]),
-        has_claim: spec["volumes"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .any(|it| it["persistentVolumeClaim"].is_object()),
-        ip: status["podIP"].as_str().filter(|ip| !ip.is_empty()).map(ToOwned::to_owned),
+        revision: labels.and_then(|mut all| all.remove("controller-revision-hash")).unwrap_or_default(),
+        ready_since: changed.filter(|_| is_ready),
+        unready_since: changed.filter(|changed| !is_ready && began.is_some_and(|began| *changed > began)),
+        started,
+        has_claim: spec.volumes.iter().flatten().any(|it| it.persistent_volume_claim.is_some()),
+        ip: status.pod_ip.clone().filter(|ip| !ip.is_empty()),
         // The kubelet's final deletion has no grace period, and moves the time into the past.
-        ending: (object
-            .metadata
-            .deletion_timestamp
-            .filter(|_| object.metadata.deletion_grace_period_seconds > Some(0)))
-        .map(|by| (text(&spec["nodeName"]), by.0)),
-        image: (object.metadata.annotations.and_then(|mut all| all.remove(api::records::IMAGE)))
-            .unwrap_or_else(|| text(&main["image"])),
-        running_since: container.and_then(|container| time(&container["state"]["running"]["startedAt"])),
-        problem: unscheduled
-            .and_then(|why| why["message"].as_str().map(ToOwned::to_owned))
-            .or_else(|| describe(status).filter(|it| it.starts_with(OUT_OF)))
-            .or_else(|| container.and_then(container_problem))
-            .or_else(|| problem_of_another_container(status, &main["image"])),
-        last_failure: container
-            .filter(|_| ready.is_none())
-            .and_then(|it| describe(&it["lastState"]["terminated"])),
-        last_attempt: container.and_then(|it| {
-            ["state", "lastState"].iter().find_map(|state| time(&it[state]["terminated"]["startedAt"]))
-        }),
-        config: config_secret(spec),
-        restoring: status["phase"] == "Pending"
-            && spec["initContainers"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .any(|one| one["name"] == "restore-wait"),
+        ending: (deletion_timestamp.filter(|_| deletion_grace_period_seconds > Some(0)))
+            .map(|by| (spec.node_name.clone().unwrap_or_default(), by.0)),
+        running_since: state.and_then(|it| time(it.running.as_ref()?.started_at.as_ref())),
+        problem: (unscheduled.and_then(|it| it.message.as_deref()).map(PodProblem::of_scheduler))
+            .or_else(|| PodProblem::of_rejected_pod(&status))
+            .or_else(|| container.and_then(PodProblem::of_container))
+            .or_else(|| PodProblem::of_any_container(&status, &image)),
+        last_failure: last_state.filter(|_| !is_ready).and_then(PodProblem::of_end),
+        last_attempt: [state, last_state]
+            .into_iter()
+            .find_map(|it| time(it?.terminated.as_ref()?.started_at.as_ref())),
+        image: annotations.and_then(|mut all| all.remove(api::records::IMAGE)).unwrap_or(image),
+        config,
+        restoring: status.phase.as_deref() == Some("Pending")
+            && spec.init_containers.iter().flatten().any(|it| it.name == "restore-wait"),
+        node: spec.node_name,
     })
-}
-
-fn is_about_image(problem: &str) -> bool {
-    const REASONS: [&str; 4] = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
-    REASONS.iter().any(|reason| problem.starts_with(reason))
-}
-
-/// Users can add containers, which keep the pod from being Ready, too. One that has the main `image` may pull it first.
-fn problem_of_another_container(status: &Value, image: &Value) -> Option<String> {
-    let all =
-        ["initContainerStatuses", "containerStatuses"].into_iter().filter_map(|list| status[list].as_array());
-    all.flatten().find_map(|one| {
-        let (problem, name) = (container_problem(one)?, one["name"].as_str()?);
-        let is_shared = image.is_string() && one["image"] == *image && is_about_image(&problem);
-        Some(if is_shared { problem } else { format!("{problem} (container {name})") })
-    })
-}
-
-/// Why a container does not run, as the kubelet reports it.
-fn container_problem(status: &Value) -> Option<String> {
-    let waiting = &status["state"]["waiting"];
-    let ended = &status["state"]["terminated"];
-    let last = &status["lastState"]["terminated"];
-    match (describe(waiting), describe(last)) {
-        (Some(now), Some(before)) => Some(format!("{now}; before that {before}")),
-        (Some(now), None) => Some(now),
-        (None, _) => describe(ended),
-    }
-}
-
-fn describe(state: &Value) -> Option<String> {
-    let reason = state["reason"].as_str()?;
-    // These belong to an ordinary start.
-    if matches!(reason, "ContainerCreating" | "PodInitializing" | "Completed") {
-        return None;
-    }
-    let (code, message) = (state["exitCode"].as_i64(), state["message"].as_str());
-    let message = match code {
-        None => message.map(|message| message.trim().to_owned()),
-        // The start script has found an empty volume, which has a message of its own.
-        Some(66) => None,
-        // The node has restarted, so the log does not have the cause.
-        Some(255) if reason == "Unknown" => None,
-        Some(_) => message.and_then(reconcile::last_error),
-    };
-    let code = code.map_or_default(|code| format!(" (exit code {code})"));
-    Some(format!("{reason}{code}{}", message.map_or_default(|message| format!(": {message}"))))
 }
 
 /// The name of the Secret with the k0s configuration that a pod mounts.

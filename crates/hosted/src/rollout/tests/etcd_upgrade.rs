@@ -92,7 +92,7 @@ fn h165_the_way_back_stays_open_if_the_new_image_exits_on_a_flag() {
         let mut observed = running(changed(settled(&spec("3.5.26")), &spec("3.6.1")));
         for Object { fact, .. } in &mut observed.etcd_pods {
             (fact.ready_since, fact.running_since) = (None, None);
-            fact.problem = Some(format!("Error (exit code 2): {error}"));
+            fact.problem = Some(format!("Error (exit code 2): {error}").into());
         }
         assert_eq!(hold(&changed(reconciled(observed), &spec("3.5.26"))).is_none(), is_open);
     }

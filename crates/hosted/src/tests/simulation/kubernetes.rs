@@ -326,7 +326,7 @@ impl World {
             (pod.fact.running_since, pod.fact.problem) = (Some(now), None);
             // The peers of a new member refuse it until its name resolves.
             let joins = self.etcd.members.iter().any(|it| it.name == pod.name && it.learner && !it.started);
-            pod.fact.last_failure = joins.then(|| FAILED_JOIN.to_owned());
+            pod.fact.last_failure = joins.then(|| FAILED_JOIN.into());
         }
     }
 }
