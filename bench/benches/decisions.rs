@@ -5,10 +5,9 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use hosted::decide::decide;
-use hosted::plan::plan;
+use hosted::reconcile::{decide, plan};
 use hosted::situation::Situation;
-use hosted::{action, certificates, desired, endpoint, observed, plan};
+use hosted::{action, certificates, desired, endpoint, observed};
 
 // The observations of the tests of this controller.
 #[allow(dead_code, clippy::pedantic)]

@@ -45,7 +45,8 @@ pub(crate) async fn act(
     let desired = &situation.desired;
     let actor = Actor { hosted, reconcile, observed, desired, situation: &situation };
     match action {
-        Action::KeepCas => certificates::act::keep(hosted, reconcile, observed).await,
+        // It has been done above.
+        Action::KeepCas => Ok(false),
         Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
         Action::WriteConfig(name) => actor.write_config(name).await,
         Action::WriteWorkerProxy => actor.write_worker_proxy().await,

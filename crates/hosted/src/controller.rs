@@ -21,7 +21,7 @@ use crate::hosting_cluster::client::HostingClusters;
 use crate::hosting_cluster::facts::{Hosting, Problem};
 use crate::observed::{Observed, labels};
 use crate::resources::customise;
-use crate::{act, observe, plan, status};
+use crate::{act, observe, status};
 
 /// What the controller needs to know of its process.
 #[derive(Clone, Debug)]
@@ -128,7 +128,7 @@ impl Controller for Clusters {
     }
 
     fn plan(&self, (observed, _): &Self::Observed) -> Plan<HostedClusterStatus, Action> {
-        plan::plan(observed)
+        crate::reconcile::plan(observed)
     }
 
     async fn act(

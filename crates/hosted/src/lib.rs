@@ -8,11 +8,11 @@
 
 mod act;
 pub mod action;
+pub mod ca_replacement;
 pub mod certificates;
 mod clients;
 mod controller;
 mod data_loss;
-pub mod decide;
 mod deletion;
 pub mod desired;
 mod encryption;
@@ -28,7 +28,9 @@ pub mod observed;
 mod ownership;
 pub mod plan;
 mod preflight;
+pub mod proposal;
 mod quorum_recovery;
+pub mod reconcile;
 pub mod resources;
 mod restore;
 mod rollout;

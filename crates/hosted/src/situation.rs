@@ -1,5 +1,6 @@
-//! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
+//! What the observation of a cluster means: everything that the operations speak of, derived once.
 
+use crate::rollout::plan::pods::NextRestart;
 use std::collections::BTreeMap;
 
 use api::hosted::CertificateType;
@@ -8,7 +9,7 @@ use cluster_api::ValidationError;
 use jiff::Timestamp;
 use workload::keys::KubeconfigState;
 
-use crate::certificates::{self, Certificates, new_cas, of_go};
+use crate::certificates::{self, Certificates, of_go};
 use crate::data_loss::loss::{self, Loss};
 use crate::desired::{Desired, accepted, validation};
 use crate::encryption::rotation;
@@ -16,7 +17,6 @@ use crate::endpoint::exposure::{Exposure, exposure, kubeconfig_server, other_add
 use crate::endpoint::facts::Endpoint;
 use crate::endpoint::facts::routes::Port;
 use crate::endpoint::published;
-use crate::etcd::defragment;
 use crate::etcd::membership::{MemberStep, Membership};
 use crate::hibernation;
 use crate::observed::data_record::DataPhase;
@@ -25,14 +25,13 @@ use crate::observed::members_record::MembersRecord;
 use crate::observed::{Observed, count};
 use crate::ownership::owners;
 use crate::preflight::mode::Mode;
-use crate::preflight::permits::{StatefulSetRole, Urgency};
+use crate::preflight::permits::StatefulSetRole;
 use crate::resources::config::{self, Discovered};
 use crate::resources::script;
 use crate::resources::template::{INPUTS, TRUSTED_CAS, Template};
-use crate::restore::phases::Recovery;
+use crate::restore::phases::Restore;
 use crate::restore::request;
 use crate::rollout::image_check::{self, ImageCheck};
-use crate::rollout::restart::Restart;
 use crate::rollout::{config_repair, rollback, upgrade};
 use crate::snapshot_gate::{self, HeldUpgrade};
 use crate::storage::growth::{self, Growth};
@@ -59,8 +58,8 @@ pub struct Situation<'a> {
     pub kubeconfig: Option<KubeconfigState>,
     /// The data is gone.
     pub loss: Option<Loss>,
-    /// How far a restore, a final Snapshot or new CAs are.
-    pub recovery: Recovery,
+    /// How far a restore or a final Snapshot is.
+    pub restore: Restore,
     /// The next step for the encryption keys.
     pub(crate) rotation: encryption::Next,
     /// Why the version of the spec is not followed.
@@ -90,15 +89,15 @@ pub struct Situation<'a> {
     /// Whether the cluster runs.
     pub(crate) mode: Mode,
     /// The next restart of a control plane pod.
-    pub(crate) restart: (Restart, Urgency),
+    pub(crate) restart: NextRestart,
     /// The next restart of an etcd pod.
-    pub(crate) etcd_restart: (Restart, Urgency),
+    pub(crate) etcd_restart: NextRestart,
     /// Volumes that grow, without those that may not.
     pub growths: Vec<Growth<'a>>,
     /// When pods restart so that their file systems grow, by their names.
     pub(crate) remounts: BTreeMap<String, Timestamp>,
-    /// The next time at which something changes that is not watched.
-    pub timer: Option<Timestamp>,
+    /// When the address may change by time alone.
+    pub exposure_timer: Option<Timestamp>,
 }
 
 impl<'a> Situation<'a> {
@@ -142,8 +141,7 @@ impl<'a> Situation<'a> {
         let mut situation = Self {
             observed,
             loss: loss::of(observed, &desired),
-            recovery: new_cas::next(observed, &desired, &certificates)
-                .unwrap_or_else(|| Recovery::of(observed, &desired)),
+            restore: Restore::of(observed, &desired),
             rotation: rotation::next(observed, &desired),
             desired,
             service,
@@ -165,17 +163,12 @@ impl<'a> Situation<'a> {
             membership: None,
             member_step: MemberStep::Nothing,
             mode: Mode::Running,
-            restart: (Restart::Nothing, Urgency::Routine),
-            etcd_restart: (Restart::Nothing, Urgency::Routine),
+            restart: NextRestart::NONE,
+            etcd_restart: NextRestart::NONE,
             growths,
             remounts,
-            timer: exposure_timer,
+            exposure_timer,
         };
-        situation.sooner(situation.certificates.timer);
-        situation.sooner(situation.recovery.timer);
-        // Without a Ready pod no handshake is tried.
-        let attempt = observed.routes.attempt.as_ref().filter(|_| observed.ready() > 0);
-        situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > observed.now));
         if let Err(error) = situation.choose_templates().and_then(|()| situation.hold_until_prepared()) {
             if observed.followed.is_current() {
                 return Err(vec![error]);
@@ -190,15 +183,11 @@ impl<'a> Situation<'a> {
         }
         situation.outgoing = situation.discovered().and_then(|next| published::former(observed, &next));
         situation.check_kubeconfig();
-        situation.sooner(owners::quiet_at(observed));
-        situation.sooner(loss::members_overdue_at(observed).filter(|at| *at > observed.now));
         situation.derive_membership();
-        situation.derive_quorum_recovery();
         situation.mode = situation.derive_mode();
         situation.derive_replicas();
         situation.restart = situation.next_restart(StatefulSetRole::ControlPlane);
         situation.etcd_restart = situation.next_restart(StatefulSetRole::Etcd);
-        situation.sooner(defragment::start(observed).filter(|start| *start > observed.now));
         Ok(situation)
     }
 
@@ -260,10 +249,6 @@ impl<'a> Situation<'a> {
         Ok(self.desired.names.config_revision(&hash))
     }
 
-    pub(crate) fn sooner(&mut self, timer: Option<Timestamp>) {
-        self.timer = self.timer.into_iter().chain(timer).min();
-    }
-
     fn check_kubeconfig(&mut self) {
         let name = self.desired.names.secret("kubeconfig");
         let found = self.observed.secret(&name);
@@ -278,9 +263,6 @@ impl<'a> Situation<'a> {
             .unwrap_or_else(|| {
                 certificates::check_kubeconfig(&self.desired, found, &server, &ca, self.observed.now)
             });
-        if let KubeconfigState::UpToDate(timer) = &state {
-            self.sooner(*timer);
-        }
         self.kubeconfig = Some(state);
     }
 
@@ -289,8 +271,6 @@ impl<'a> Situation<'a> {
             return;
         }
         let membership = Membership::of(self.observed, &self.desired);
-        self.sooner(membership.shrinks_at(self.observed, &self.desired));
-        self.sooner(membership.timer());
         self.member_step = match membership.next() {
             MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.observed, &pod)
                 .map_or(MemberStep::AddLearner(pod), MemberStep::Wait),
@@ -306,6 +286,12 @@ impl<'a> Situation<'a> {
             }
             step => step,
         };
+        // Until the API is back, the other volumes may be all that is left of the data (H-125).
+        if self.observed.ready() == 0 && self.observed.restarts_from_survivor() {
+            self.member_step = MemberStep::Wait(
+                "the other members' volumes are kept until the API is available again".to_owned(),
+            );
+        }
         self.membership = Some(membership);
     }
 

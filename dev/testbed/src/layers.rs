@@ -1,4 +1,6 @@
-//! Checks that imports between the layers of a controller point one way, and that its lower layers are pure.
+//! Checks the imports of a controller: those between layers point one way, and the lower layers are pure.
+//!
+//! A file's layer follows from its name, so `etcd/plan.rs` and `rollout/plan/pods.rs` are in the same one.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,74 +11,108 @@ use anyhow::Result;
 /// The layers of one controller.
 #[derive(Clone, Copy, Debug)]
 pub struct Layers {
-    /// The Rust path of the module that contains the layers, such as `crate::cluster::`.
-    pub root: &'static str,
-    /// The modules of each layer, from the lowest.
-    pub modules: &'static [&'static [&'static str]],
+    /// The names of the files and folders of each layer, from the lowest. The innermost name of a path counts.
+    pub names: &'static [&'static [&'static str]],
+    /// The layer of a path that has none of these names.
+    pub rules: usize,
     /// How many layers, from the lowest, must not be asynchronous.
     pub pure: usize,
 }
 
 impl Layers {
-    fn layer(self, module: &str) -> Option<usize> {
-        let top = module.split('/').next()?;
-        self.modules.iter().position(|modules| modules.contains(&top))
+    /// The index of the layer of a module.
+    pub fn layer(self, path: &str) -> usize {
+        let named = |part| self.names.iter().position(|names| names.contains(&part));
+        path.rsplit('/').find_map(named).unwrap_or(self.rules)
     }
 
-    /// Whether the module with this path below the root is in a pure layer.
     pub fn is_pure(self, module: &str) -> bool {
-        self.layer(module).is_some_and(|layer| layer < self.pure)
+        self.layer(module) < self.pure
     }
 
-    /// What the module with this path below the root contains and must not.
-    pub fn violations(self, module: &str, text: &str) -> Vec<String> {
-        let Some(own) = self.layer(module) else { return vec!["no layer".into()] };
-        let lines = text.lines().take_while(|line| *line != "mod tests {");
-        let code = lines.filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n");
-        let code = code.replace(&"super::".repeat(module.split('/').count()), self.root);
-        let imported = code.split(self.root).skip(1).flat_map(heads);
+    /// What a module contains and must not.
+    pub fn violations(self, modules: &Modules, module: &str) -> Vec<String> {
         let mut found: Vec<_> =
-            imported.filter(|head| self.layer(head).is_none_or(|other| other > own)).collect();
+            modules.imports(module).into_iter().filter(|it| self.layer(it) > self.layer(module)).collect();
         // Nothing can be awaited without this keyword.
-        found.extend((own < self.pure && code.contains("async ")).then_some("async "));
-        found.into_iter().map(str::to_owned).collect()
+        found.extend((self.is_pure(module) && modules.code[module].contains("async ")).then(|| "async".to_owned()));
+        found
     }
 }
 
-/// The text of each module in a folder, by its path below that folder.
-pub fn modules(folder: &Path, except: &[&str]) -> Result<BTreeMap<String, String>> {
-    let (mut paths, mut all) = (vec![folder.to_owned()], BTreeMap::new());
-    while let Some(path) = paths.pop() {
-        let name = path.strip_prefix(folder)?.to_string_lossy();
-        if except.contains(&&*name) {
-            continue;
-        }
-        if path.is_dir() {
-            for entry in fs::read_dir(&path)? {
-                paths.push(entry?.path());
+/// The modules of a crate.
+#[derive(Debug)]
+pub struct Modules {
+    /// The code of each module without comments and tests, by its path below `src`.
+    pub code: BTreeMap<String, String>,
+}
+
+impl Modules {
+    /// Reads all files of a folder but those of tests, and those with one of these names.
+    pub fn read(folder: &Path, except: &[&str]) -> Result<Self> {
+        let (mut paths, mut code) = (vec![folder.to_owned()], BTreeMap::new());
+        while let Some(path) = paths.pop() {
+            let name = path.strip_prefix(folder)?.to_string_lossy();
+            if except.contains(&&*name) || path.file_stem().is_some_and(|it| it == "tests") {
+                continue;
             }
-        } else if let Some(module) = name.strip_suffix(".rs") {
-            all.insert(module.trim_end_matches("/mod").to_owned(), fs::read_to_string(&path)?);
+            if path.is_dir() {
+                for entry in fs::read_dir(&path)? {
+                    paths.push(entry?.path());
+                }
+            } else if let Some(module) = name.strip_suffix(".rs") {
+                let text = fs::read_to_string(&path)?;
+                let lines = text.lines().take_while(|line| *line != "mod tests {");
+                let lines: Vec<_> = lines.filter(|line| !line.trim_start().starts_with("//")).collect();
+                code.insert(module.trim_end_matches("/mod").to_owned(), lines.join("\n"));
+            }
         }
+        Ok(Self { code })
     }
-    Ok(all)
+
+    /// The other modules that a module names, in a `use` or in a path.
+    pub fn imports(&self, module: &str) -> Vec<String> {
+        let code = &self.code[module];
+        let trees = code.split("use ").skip(1).filter_map(|rest| Some(rest.split_once(';')?.0));
+        let used: Vec<_> = trees.flat_map(leaves).map(|path| absolute(module, &path)).collect();
+        // A path in the code may begin with a module that a `use` has brought in.
+        let in_code = code.split(|it: char| !it.is_alphanumeric() && !"_:".contains(it)).filter_map(|path| {
+            let (first, rest) = path.split_once("::")?;
+            let imported = used.iter().find(|it| it.rsplit('/').next() == Some(first));
+            Some(imported.map_or_else(|| absolute(module, path), |it| format!("{it}/{}", rest.replace("::", "/"))))
+        });
+        let module_of = |path: String| self.code.keys().rfind(|known| Path::new(&path).starts_with(known)).cloned();
+        let mut all: Vec<_> = used.iter().cloned().chain(in_code).filter_map(module_of).filter(|it| it != module).collect();
+        all.sort();
+        all.dedup();
+        all
+    }
 }
 
-/// The first segment of a path, or of each path in braces.
-fn heads(path: &str) -> Vec<&str> {
-    let (mut depth, mut starts) = (0, vec![0]);
-    for (at, letter) in path.char_indices() {
-        depth += i32::from(letter == '{') - i32::from(letter == '}');
-        match (depth, letter) {
-            (0, _) => break,
-            (1, '{' | ',') => starts.push(at + 1),
-            _ => {}
+/// The paths of a `use`, without braces.
+fn leaves(tree: &str) -> Vec<String> {
+    let mut list = tree.replace(" as ", "::").replace([' ', '\n'], "");
+    while let Some(open) = list.rfind('{')
+        && let Some(length) = list[open..].find('}')
+    {
+        let start = list[..open].rfind([',', '{']).map_or(0, |at| at + 1);
+        let paths: Vec<_> = list[open + 1..open + length].split(',').map(|leaf| [&list[start..open], leaf].concat()).collect();
+        list.replace_range(start..=open + length, &paths.join(","));
+    }
+    list.split(',').map(|path| path.trim_end_matches("::self").to_owned()).collect()
+}
+
+/// A Rust path as one below `src`. That of another crate leads to no file.
+fn absolute(module: &str, path: &str) -> String {
+    let mut parts: Vec<_> = module.split('/').collect();
+    for part in path.split("::") {
+        match part {
+            "crate" => parts.clear(),
+            "super" => drop(parts.pop()),
+            _ => parts.push(part),
         }
     }
-    let word = |at: usize| {
-        path[at..].trim_start().split(|it: char| !it.is_alphanumeric() && !"_*".contains(it)).next()
-    };
-    starts.into_iter().filter_map(word).filter(|word| !word.is_empty()).collect()
+    parts.join("/")
 }
 
 #[cfg(test)]
@@ -85,19 +121,19 @@ mod tests {
 
     #[test]
     fn each_form_of_a_violation_is_found() {
-        let modules: &[&[&str]] = &[&["model"], &["rules"], &["plan", "status"], &["act"]];
-        for root in ["crate::", "crate::cluster::"] {
-            for (module, code, expected) in [
-                ("model/a", "use ROOT::rules::b;", "rules"),
-                ("rules/a", "use super::super::{model::{b, c}, plan};", "plan"),
-                ("plan", "super::act::b()", "act"),
-                ("model/a", "use ROOT::Action;", "Action"),
-                ("status/a", "async fn b() {}", "async "),
-                ("other", "", "no layer"),
-            ] {
-                let layers = Layers { root, modules, pure: 3 };
-                assert_eq!(layers.violations(module, &code.replace("ROOT::", root)), [expected]);
-            }
+        let layers = Layers { names: &[&["facts"], &[], &["plan"], &["act"]], rules: 1, pure: 3 };
+        for (module, code, expected) in [
+            ("a/facts", "use crate::b::Rule;", "b"),
+            ("a", "use crate::{a::facts::{X, Y}, b::{self, plan as writes}};", "b/plan"),
+            ("a/plan", "super::act::write()", "a/act"),
+            ("a", "use crate::b;\nb::plan::step()", "b/plan"),
+            ("a", "pub use act::write;", "a/act"),
+            ("a/plan", "async fn write() {}", "async"),
+        ] {
+            let all = ["a", "a/facts", "a/plan", "a/act", "b", "b/plan"];
+            let text = |it| if it == module { code } else { "" };
+            let modules = Modules { code: all.map(|it| (it.to_owned(), text(it).to_owned())).into() };
+            assert_eq!(layers.violations(&modules, module), [expected], "{code}");
         }
     }
 }

@@ -2,7 +2,6 @@
 
 use anyhow::{Context as _, ensure};
 use api::HostedCluster;
-use api::backup::REPLACE_CAS;
 use api::hosted::CertificateType;
 use kube::ResourceExt as _;
 use pki::{Ca, CertificateTemplate, KeyKind, PemPair};
@@ -11,7 +10,7 @@ use workload::keys::{self, Purpose};
 
 use super::facts::EtcdCertificate;
 use super::of_go::{FORMER_END, former_end};
-use super::{kept_cas, kubeconfig_issued_for, new_cas};
+use super::{kept_cas, kubeconfig_issued_for};
 use crate::act::Actor;
 use crate::clients::hosted::Hosted;
 use crate::desired::observe::trial::is_refusal;
@@ -173,20 +172,5 @@ impl Actor<'_> {
         let secret = secrets::kubeconfig(desired, &text, &kubeconfig_issued_for(desired, &server, &ca))?;
         let in_management = reconcile.in_cluster(&hosted.management.context);
         Actor { reconcile: &in_management, ..*self }.write_secret(secret).await
-    }
-}
-
-impl Actor<'_> {
-    pub(crate) async fn replace_cas(&self) -> anyhow::Result<bool> {
-        let Self { observed, desired, .. } = *self;
-        let mark = new_cas::confirmation(observed).context("the StatefulSet is gone")?;
-        for ca in new_cas::outdated(observed, desired) {
-            for pair in keys::generate_cas([purpose(ca)], KeyKind::EcdsaP256, observed.now).await? {
-                let mut secret = secrets::ca(desired, ca, &pair);
-                secret.annotations_mut().insert(REPLACE_CAS.to_owned(), mark.clone());
-                self.write_secret(secret).await?;
-            }
-        }
-        Ok(true)
     }
 }

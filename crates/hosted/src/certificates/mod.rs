@@ -3,9 +3,9 @@
 pub mod act;
 pub mod facts;
 pub mod kept_cas;
-pub mod new_cas;
 pub mod of_go;
 pub mod plan;
+pub mod status;
 #[cfg(test)]
 pub mod tests;
 

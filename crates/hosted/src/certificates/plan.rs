@@ -1,19 +1,47 @@
-//! The writes for new CAs, and for the copy of the CAs that stays with kept data.
+//! What certificates wait for, and the copy of the CAs that stays with kept data.
 
+use crate::proposal::Kind;
+use crate::proposal::Progress;
+use crate::proposal::Proposal;
+use crate::proposal::Writes;
+use crate::situation::Situation;
 use api::reasons::cluster::events as event;
+use api::reasons::cluster::kubeconfig_secret_available::NOT_OURS;
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Guard, ObjectId};
 use serde_json::json;
+use workload::keys::KubeconfigState;
 
-use super::{kept_cas, new_cas};
+use super::kept_cas;
 use crate::action::Action;
 use crate::observed::Observed;
-use crate::plan::{annotate, remove};
-use crate::resources::inventory::Kind;
+use crate::plan::remove;
 use crate::resources::secrets;
-use crate::resources::template::EACH_CA;
-use crate::situation::Situation;
+
+pub(crate) fn propose<'a>(Situation { observed, certificates, .. }: &Situation<'_>) -> Proposal<'a> {
+    let progress = certificates.problem.as_ref().map(|problem| Progress {
+        // A Secret that the user restores may lack the label by which Secrets are watched.
+        until: observed.now.checked_add(SignedDuration::from_mins(1)).ok(),
+        ..Progress::new(problem.reason.name, &problem.message)
+    });
+    // The copy keeps the CAs that workers trust, whatever has taken their place.
+    let copy = Writes::independent(keep_cas(observed).filter(|_| !certificates.distrusted));
+    Proposal { progress, ..Proposal::default() }
+        .again_at(observed, certificates.timer)
+        .along(|step, _| *step == Kind::Declaration, copy)
+}
+
+pub(crate) fn await_kubeconfig<'a>(Situation { observed, kubeconfig, .. }: &Situation<'_>) -> Proposal<'a> {
+    match kubeconfig {
+        Some(KubeconfigState::NotOurs) => {
+            Proposal::wait(NOT_OURS.name, "somebody else has created the Secret for the kubeconfig")
+        }
+        Some(KubeconfigState::UpToDate(renewal)) => Proposal::default().again_at(observed, *renewal),
+        _ => Proposal::default(),
+    }
+}
 
 /// Brings the copy of the CAs up to date.
 pub(crate) fn keep_cas(observed: &Observed) -> Option<Effect<Action>> {
@@ -40,14 +68,4 @@ pub(crate) fn cas_kept(observed: &Observed) -> Option<Event> {
     let copy = kept_cas::copy(observed).filter(|_| kept_cas::data_stays(observed))?;
     let message = format!("Secret {} keeps the CAs until the PVCs with the database are deleted", copy.name);
     Some(Event::normal(event::DATA_KEPT, message))
-}
-
-/// Records each CA before the user replaces any.
-pub(crate) fn record_cas(
-    Situation { observed, desired, certificates, .. }: &Situation<'_>,
-) -> Option<Effect<Action>> {
-    let set = observed.control_plane.as_ref()?;
-    let digests = new_cas::digests_due(observed, desired, certificates)?;
-    let what = Kind::StatefulSet.id(&observed.metadata.namespace, &set.name);
-    Some(annotate(what, &set.uid, &json!({EACH_CA: digests})))
 }

@@ -4,7 +4,7 @@ use crate::desired::validation;
 use crate::observed::Observed;
 use crate::observed::facts::PvcFact;
 use crate::observed::labels::CLUSTER_UID;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::{nats, script};
 use crate::tests::settled::{ETCD, SQLITE, condition, settled, store_template};
 use crate::tests::world::{applied, effects, named, reconciled, running, with_spec};

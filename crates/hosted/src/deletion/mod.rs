@@ -1,4 +1,8 @@
 //! The deletion of a cluster (H-56).
+//!
+//! It deletes the join token requests and the StatefulSets, that of the control plane first. PVCs that stay are first made
+//! independent of the StatefulSets, and have a copy of the CAs by the end (H-9); the others are deleted. etcd stays while
+//! the pods of the control plane stop, for a limited time (H-101). With `--cascade=orphan`, only the finalizer is removed.
 
 pub mod plan;
 

@@ -1,6 +1,6 @@
 //! The writes of a deletion.
 
-pub mod hosting;
+mod hosting;
 
 use api::JoinTokenRequest;
 use api::reasons::cluster::events as event;
@@ -18,6 +18,13 @@ use crate::storage::replacement;
 use crate::storage::retention::{self, Keep};
 use crate::{certificates, encryption, hosting_cluster, resources, snapshot_gate, status};
 
+/// A deletion first waits for its hosting cluster, and then for the Snapshot that `spec.backup.before` asks for (H-122).
+pub(crate) fn plan(observed: &Observed) -> ClusterPlan {
+    hosting::leave_or_wait(observed)
+        .or_else(|| crate::snapshot_gate::plan::deletion(observed))
+        .unwrap_or_else(|| delete(observed, &super::deletion(observed)))
+}
+
 pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     // A deletion needs no valid spec, so it has no situation, and is permitted whatever blockers may apply.
     let Ok(permit) = permits::request(Disruption::DiscardData, |_| true) else {
@@ -27,7 +34,7 @@ pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
         let Some(set) = set else { return Vec::new() };
         let labels =
             retention::unlabelled(observed, set).into_iter().map(|it| resources::plan::label(observed, it));
-        labels.chain((!set.deleting).then(|| disrupt::delete_set(permit, observed, set))).collect()
+        labels.chain(disrupt::delete_set(permit, observed, set).filter(|_| !set.deleting)).collect()
     };
     let (mut message, last) = match deletion {
         Deletion::Keep(keep) => {
@@ -39,9 +46,9 @@ pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
         Deletion::Etcd => ("deleting etcd".to_owned(), set(&observed.etcd)),
         Deletion::RemoveFinalizer => {
             let claims = retention::without_owner(observed)
-                .map(|claim| disrupt::delete_claim(permit, observed, claim));
-            let pods =
-                replacement::pods_without_set(observed).map(|pod| disrupt::delete_pod(permit, observed, pod));
+                .filter_map(|claim| disrupt::delete_claim(permit, observed, claim));
+            let pods = replacement::pods_without_set(observed)
+                .filter_map(|pod| disrupt::delete_pod(permit, observed, pod));
             let effects = pods
                 .chain(claims)
                 .chain(encryption::plan::removal(observed))

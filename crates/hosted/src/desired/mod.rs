@@ -3,6 +3,7 @@
 pub mod accepted;
 pub mod followed;
 pub mod observe;
+pub mod plan;
 pub mod pod_security;
 pub mod preview;
 #[cfg(test)]

@@ -1,6 +1,9 @@
-//! The steps for the encryption keys, and for the CAs that stay with the data as they do. They go along with a plan that
-//! only declares objects, and pods follow new keys by ordinary rollouts.
+//! The writes for the encryption keys. They go along with a step that only declares objects, and pods follow new keys by
+//! ordinary rollouts.
 
+use crate::proposal::Kind;
+use crate::proposal::Proposal;
+use crate::proposal::Writes;
 use std::time::Duration;
 
 use api::reasons::cluster::{events as event, secrets_encrypted};
@@ -11,35 +14,24 @@ use reconcile::{Effect, Event, Requeue};
 
 use super::rotation::outlives_cluster;
 use crate::action::Action;
-use crate::certificates::kept_cas;
-use crate::certificates::plan::keep_cas;
-use crate::decide::Step;
-use crate::etcd::membership::MemberStep;
 use crate::observed::Observed;
-use crate::plan::{ClusterPlan, remove, until};
+use crate::plan::{remove, until};
 use crate::situation::Situation;
 use crate::storage::retention::has_lasting_data;
 
-pub(crate) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let observed = situation.observed;
-    // The cache may still show the PVCs that a user has deleted in order to start empty.
-    plan.disruptive |= plan.effects.iter().any(|effect| {
-        matches!(effect, Effect::Act(Action::MakeKeys { cas, .. }) if cas.iter().any(|ca| kept_cas::is_reused(observed, *ca)))
-    });
-    if !matches!(
-        step,
-        Step::Wait(..) | Step::Settled | Step::Membership(MemberStep::Record(_) | MemberStep::Resize(_))
-    ) {
-        return;
-    }
-    // At its deletion the spec may name another storage, which was never followed.
-    plan.independent.extend(mark(observed).filter(|_| has_lasting_data(observed)));
-    // The copy keeps the CAs that workers trust, whatever has taken their place.
-    plan.independent.extend(keep_cas(observed).filter(|_| !situation.certificates.distrusted));
-    match &situation.rotation {
+/// Marks the keys to be kept while the data is lasting. At its deletion the spec may name another storage, which was never
+/// followed.
+pub(crate) fn keep_keys<'a>(Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
+    let writes = Writes::independent(mark(observed).filter(|_| has_lasting_data(observed)));
+    Proposal::default().along(|step, _| *step == Kind::Declaration, writes)
+}
+
+pub(crate) fn rotate<'a>(Situation { observed, rotation, .. }: &Situation<'_>) -> Proposal<'a> {
+    let mut writes = Writes::default();
+    match rotation {
         Rotation::Write(change) => {
-            plan.effects.push(Effect::Act(Action::ChangeKeyring(*change)));
-            plan.disruptive = true;
+            writes.effects.push(Effect::Act(Action::ChangeKeyring(*change)));
+            writes.disruptive = true;
             if matches!(change, Change::Create(..) | Change::Add(_))
                 && observed.storage().location() == Location::External
             {
@@ -47,16 +39,17 @@ pub(crate) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step:
                 let message = format!(
                     "back up Secret {name}: the database needs its new key, which no earlier backup has"
                 );
-                plan.events.push(Event::warning(secrets_encrypted::ADDING_KEY, message));
+                writes.events.push(Event::warning(secrets_encrypted::ADDING_KEY, message));
             }
         }
         Rotation::Rewrite(pass, _) => {
-            plan.independent.push(Effect::Act(Action::RewriteSecrets(pass.clone())));
-            plan.requeue = Requeue::In(Duration::ZERO);
+            writes.independent.push(Effect::Act(Action::RewriteSecrets(pass.clone())));
+            writes.requeue = Requeue::In(Duration::ZERO);
         }
-        Rotation::Wait(.., Some(at)) => plan.requeue = plan.requeue.or_sooner(until(observed, *at)),
+        Rotation::Wait(.., Some(at)) => writes.requeue = until(observed, *at),
         _ => {}
     }
+    Proposal::default().along(|step, _| *step == Kind::Declaration, writes)
 }
 
 fn mark(observed: &Observed) -> Option<Effect<Action>> {

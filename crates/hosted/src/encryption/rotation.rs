@@ -54,7 +54,7 @@ pub fn next(observed: &Observed, desired: &Desired<'_>) -> Next {
         start: (!(restores && request::keeps_down(observed))).then(|| start(observed, desired)),
         servers: servers(observed),
         busy: busy.into_iter().find_map(|(applies, what)| applies.then_some(what)),
-        data_may_be_old: !observed.has_served() || observed.quorum_recovery().is_some(),
+        data_may_be_old: !observed.has_served() || observed.restarts_from_survivor(),
         snapshot: observed.restore.pending.as_deref(),
         progress: &observed.rewrite,
         now: observed.now,

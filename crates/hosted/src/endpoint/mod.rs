@@ -7,5 +7,6 @@ mod observe;
 pub mod plan;
 pub mod published;
 pub mod routing;
+pub mod status;
 #[cfg(test)]
 mod tests;

@@ -1,7 +1,12 @@
-//! Deletes the routes that a cluster no longer needs or must not have.
+//! The Service that comes before all other objects, and the routes that a cluster no longer needs or must not have.
 
 pub mod former_routes;
 
+use crate::endpoint::exposure::Exposure;
+use crate::endpoint::routing;
+use crate::plan::ClusterPlan;
+use crate::proposal::Proposal;
+use crate::proposal::Step;
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::api::{ApiResource, GroupVersionKind};
 use reconcile::{Effect, ObjectId};
@@ -48,4 +53,31 @@ fn delete_routes(observed: &Observed, which: impl Fn(&Object<RouteFact>) -> bool
         .filter(|route| !route.deleting && which(route))
         .filter_map(delete)
         .collect()
+}
+
+/// Writes only the finalizer, the Service and the CAs until the Service has an address, which the rest needs.
+pub(crate) fn open<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {
+    if situation.service.is_some() {
+        return Proposal::default();
+    }
+    let write = |plan: &mut ClusterPlan, _| plan.effects = crate::resources::plan::open(situation);
+    Proposal::step(Step::new("Open", "creating the Service and the CAs", write))
+}
+
+pub(crate) fn await_address<'a>(situation: &Situation<'_>) -> Proposal<'a> {
+    let proposal = match &situation.exposure {
+        Exposure::Waiting(reason, message) => Proposal::wait(reason.name, message),
+        Exposure::Known(_) => Proposal::default(),
+    };
+    let former_service = crate::resources::plan::prune::former_service_timer(situation);
+    proposal.again_at(situation.observed, situation.exposure_timer.into_iter().chain(former_service))
+}
+
+pub(crate) fn await_routes<'a>(situation @ Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
+    // Without a Ready pod no handshake is tried.
+    let handshake = observed.routes.attempt.as_ref().filter(|_| observed.ready() > 0).and_then(|it| it.again);
+    let later = handshake.into_iter().chain(former_routes::until(situation)).filter(|at| *at > observed.now);
+    routing::problem(observed)
+        .map_or_default(|(reason, message)| Proposal::wait(reason.name, message))
+        .again_at(observed, later.chain(observed.routes.retry))
 }

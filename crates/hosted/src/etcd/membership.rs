@@ -11,12 +11,9 @@ mod step;
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
-use k0s::quorum;
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Member, MemberList};
-use crate::hibernation::is_stopped;
-use crate::observed::Observed;
 use crate::observed::members_record::{MembersRecord, Phase, RecordedMember};
 
 pub use step::{Departure, MemberStep};
@@ -189,11 +186,4 @@ impl Membership {
     fn ready(&self, name: &str) -> bool {
         self.pod(name).is_some_and(|pod| pod.ready && !pod.deleting)
     }
-}
-
-/// Whether a control plane that wakes up still waits for etcd. A member that does not come back must not keep it asleep.
-pub fn waits_for_etcd(observed: &Observed, membership: &Membership) -> bool {
-    let members = membership.record.as_ref().map_or(1, |record| record.members.len());
-    let ready = membership.pods.iter().filter(|pod| pod.ready && !pod.deleting).count();
-    is_stopped(observed) && ready < quorum(members)
 }

@@ -1,14 +1,17 @@
 //! When etcd is asked, and what is remembered of its answers.
 
+use crate::observed::etcd_readiness::EtcdReadiness;
+use api::reasons::cluster::etcd_healthy;
+use cluster_api::conditions::find;
 use jiff::Timestamp;
 use workload::Reach;
 
 use super::defragment;
 use super::membership::Membership;
 use crate::desired::{Desired, Running};
-use crate::observed::Observed;
 use crate::observed::facts::{Object, PodFact};
 use crate::observed::space::{Database, Space};
+use crate::observed::{Observed, go_template};
 use crate::preflight::mode;
 use crate::rollout::window;
 use crate::storage::growth::{self, Growth};
@@ -93,4 +96,24 @@ pub fn measured(observed: &mut Observed, members: Vec<Database>, turns: &mut Tur
         turns.pods.clear();
     }
     observed.defragmented.clone_from(&turns.pods);
+}
+
+/// Whether each member is asked for the others, because neither a record nor a quorum tells who they are.
+pub fn lacks_record(observed: &Observed) -> bool {
+    !observed.etcd_pods.is_empty()
+        && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
+        && observed.etcd_record().is_none()
+        && !mode::is_down(observed)
+        && !go_template::is_in_etcd(observed)
+}
+
+/// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so
+/// the condition must have reported the loss.
+pub fn is_looked_for(observed: &Observed) -> bool {
+    find(&observed.status.conditions, etcd_healthy::TYPE)
+        .is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
+        && !observed.stops_for_quorum()
+        && observed
+            .etcd_record()
+            .is_some_and(|record| !EtcdReadiness::of(observed, Some(&record)).has_quorum())
 }

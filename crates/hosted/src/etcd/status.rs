@@ -1,12 +1,15 @@
 //! The condition `EtcdHealthy`.
 
+use crate::observed::facts::pod_problem;
+use api::hosted::{EtcdMemberStatus, EtcdStatus};
 use api::reasons::cluster::etcd_healthy;
 use k0s::quorum;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use reconcile::{Condition, ConditionStatus};
 
-use super::membership::{self, MemberStep, Membership, Pod};
+use super::membership::{MemberStep, Membership, Pod};
 use crate::observed::count;
-use crate::observed::facts::{Object, PodFact, pod_problem};
+use crate::observed::facts::{Object, PodFact};
 use crate::observed::members_record::{MembersRecord, Phase};
 use crate::preflight::mode;
 use crate::resources::script;
@@ -25,9 +28,7 @@ pub(crate) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     let is_first_start = observed.data_record().is_some()
         && observed.status.version.is_none()
         && matches!(membership.next(), MemberStep::QuorumLost(_));
-    if (is_first_start || membership::waits_for_etcd(observed, membership))
-        && membership.pods.iter().all(is_starting)
-    {
+    if (is_first_start || situation.waits_for_etcd()) && membership.pods.iter().all(is_starting) {
         let state = if situation.loss.is_some() { "wait for their missing data" } else { "are waking up" };
         return Condition::new(type_, false, etcd_healthy::SCALING, format!("the members {state}"));
     }
@@ -174,4 +175,24 @@ fn member_not_ready(situation: &Situation<'_>, record: &MembersRecord, down: &[&
         metadata.name,
         if first.id.is_empty() { &first.name } else { &first.id }
     )
+}
+
+pub(crate) fn members(situation: &Situation<'_>) -> EtcdStatus {
+    let former = situation.observed.status.etcd.as_ref();
+    let last_defragmentation = former.and_then(|etcd| etcd.last_defragmentation.clone());
+    let mut status = EtcdStatus { last_defragmentation, ..EtcdStatus::default() };
+    let Some(membership) = &situation.membership else { return status };
+    status.shrinking_since = membership.shrinking_since(situation.observed).map(Time);
+    let Some(record) = &membership.record else { return status };
+    let ready = |name: &str| membership.pods.iter().any(|pod| pod.name == name && pod.ready);
+    let member = |name: &str, id: &str, learner: bool| EtcdMemberStatus {
+        name: name.to_owned(),
+        id: (!id.is_empty()).then(|| id.to_owned()),
+        learner: learner.then_some(true),
+        ready: Some(ready(name)),
+    };
+    status.replicas = Some(count(record.members.len()));
+    status.members = record.members.iter().map(|one| member(&one.name, &one.id, false)).collect();
+    status.members.extend(record.joining.iter().map(|one| member(&one.name, &one.id, true)));
+    status
 }

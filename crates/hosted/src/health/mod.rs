@@ -3,4 +3,5 @@
 mod act;
 pub mod dynamic_config;
 mod observe;
+pub mod plan;
 pub mod status;

@@ -11,7 +11,7 @@ use super::root_owner::{HOSTED_AS, TAKE_OVER, own_root_owner};
 use crate::observed::Observed;
 use crate::observed::facts::Object;
 use crate::observed::labels::CLUSTER_UID;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{SQLITE, condition, settled};
 use crate::tests::world::{applied, effects, with_spec};
 

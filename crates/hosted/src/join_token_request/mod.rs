@@ -11,9 +11,9 @@ mod act;
 mod decide;
 mod facts;
 mod observe;
-mod plan;
+pub mod plan;
 mod record;
-mod status;
+pub mod status;
 #[cfg(test)]
 mod tests;
 mod token;

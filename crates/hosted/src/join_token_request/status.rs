@@ -2,8 +2,7 @@
 
 use api::JoinTokenRequestStatus;
 use api::join_token_request::{JoinTokenRequestDeprecated, JoinTokenRequestDeprecatedV1Beta1};
-use api::reasons::join_token_request::expired;
-use api::reasons::join_token_request::join_token_secret_created as reasons;
+use api::reasons::join_token_request::{expired, join_token_secret_created as reasons};
 use cluster_api::Reason;
 use cluster_api::reason::INVALID_SPEC;
 use jiff::Timestamp;

@@ -5,6 +5,7 @@ pub mod dead;
 pub mod local_volumes;
 mod observe;
 pub mod only_copy;
+pub mod plan;
 mod risks;
 pub mod status;
 #[cfg(test)]

@@ -8,7 +8,7 @@ use super::local_volumes::stranded_on;
 use crate::observed::Observed;
 use crate::observed::facts::{NodeFact, Object};
 use crate::observed::placement::Host;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, condition, later, settled, three_members};
 use crate::tests::world::{self, changed, effects, named, reconciled, running};
 use crate::tests::{self};

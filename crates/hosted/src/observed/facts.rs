@@ -1,9 +1,13 @@
 //! What the caches keep of each object: the facts that decisions need. Whole objects would take many times the memory,
 //! and those of Secrets would contain private keys.
 
-mod pod_problem;
 mod pods;
+mod problem;
 
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{StatefulSetSpec, StatefulSetStatus};
 use k8s_openapi::api::core::v1::{
     NodeSpec, NodeStatus, PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, ServicePort, ServiceSpec,
@@ -11,15 +15,10 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::api::policy::v1::PodDisruptionBudgetSpec;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use serde::de::DeserializeOwned;
-use std::collections::BTreeMap;
-use std::net::IpAddr;
-
-use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference, Time};
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use takeover::hosted::{LAYOUT, StatefulSetShape, TAKEN_OVER};
@@ -30,9 +29,9 @@ use super::names::{of_root_owner, ordinal};
 use crate::endpoint::facts::routes::Port;
 
 pub(crate) use api::auxiliary_pod::main_container;
-pub use pod_problem::{NO_DATA, PodProblem};
 pub use pods::{PodFact, config_secret};
 pub(crate) use pods::{pod, pod_problem};
+pub use problem::{NO_DATA, PodProblem};
 pub use workload::SecretFact;
 pub(crate) use workload::data_digest;
 

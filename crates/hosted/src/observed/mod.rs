@@ -1,6 +1,7 @@
 //! What is known of a cluster in one reconcile.
 
 pub mod data_record;
+pub mod etcd_readiness;
 pub mod facts;
 pub mod go_template;
 pub mod history;
@@ -13,6 +14,7 @@ pub mod quota;
 pub mod served;
 pub mod space;
 pub mod storage;
+pub mod survivor;
 
 use std::collections::BTreeMap;
 
@@ -27,6 +29,7 @@ use workload::{PushFailure, Reach};
 
 use crate::desired::Operator;
 use crate::endpoint::facts::routes::Routes;
+use crate::etcd;
 use crate::etcd::facts::MemberList;
 use crate::hosting_cluster::facts::Hosting;
 use crate::restore::facts::RestoreFacts;
@@ -129,7 +132,7 @@ pub struct Observed {
     pub restore: RestoreFacts,
     /// What is known of an etcd without a quorum.
     #[serde(skip)]
-    pub quorum: crate::etcd::facts::QuorumFacts,
+    pub quorum: etcd::facts::QuorumFacts,
     /// `spec` has the recorded address in place of the user's, because pods get no new template.
     pub holds_address: bool,
     /// During the take-over of a control plane in a hosting cluster: its CA, if the kubeconfig here has the same one.
@@ -269,6 +272,11 @@ impl Observed {
     /// Where the data is.
     pub fn storage(&self) -> Storage<'_> {
         Storage::of(&self.spec, &self.source)
+    }
+
+    /// When to judge the user's spec again, although it has not changed.
+    pub(crate) fn spec_retry(&self) -> Option<Timestamp> {
+        if let FollowedSpec::LastValid { retry, .. } = self.followed { retry } else { self.retry }
     }
 
     /// The names of the generated objects.

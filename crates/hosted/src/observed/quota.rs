@@ -1,9 +1,9 @@
 //! What a ResourceQuota says when it refuses a pod.
 
+use api::quantity::{bytes, is_less};
 use serde_json::Value;
 
 use super::facts::main_container;
-use api::quantity::{bytes, is_less};
 
 /// A refusal such as `exceeded quota: a, requested: cpu=2,pods=1, used: cpu=1,pods=3, limited: cpu=2,pods=3`.
 #[derive(Clone, Copy)]

@@ -1,8 +1,12 @@
-//! Removes the marks of deployment tools that stored objects have from their Cluster (H-5). Many objects, such as the CAs, are
-//! written only once, so no apply would.
+//! The writes that take objects back, and the refusals to touch those of others.
 
+use crate::proposal;
+use crate::proposal::Proposal;
+use crate::proposal::Step;
+use crate::proposal::Writes;
 use api::reasons::cluster::events as event;
 use api::reasons::cluster::events::LABELS_REMOVED;
+use api::reasons::cluster::reconciled;
 use cluster_api::tracking::{is_tracking, removal};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Event, Guard, ObjectId};
@@ -18,7 +22,7 @@ use crate::resources::etcd;
 use crate::resources::inventory::{AnyObject, Kind};
 use crate::situation::Situation;
 
-pub(crate) fn removals(observed: &Observed) -> Vec<Effect<Action>> {
+fn removals(observed: &Observed) -> Vec<Effect<Action>> {
     let metadata = &observed.metadata;
     let copied: Vec<_> = metadata.labels.keys().filter(|key| is_tracking(key)).collect();
     let has_any =
@@ -53,7 +57,7 @@ pub(crate) fn removals(observed: &Observed) -> Vec<Effect<Action>> {
 }
 
 /// A monitor or a backup that selects by such a label would otherwise match nothing, without a word.
-pub(crate) fn warning(observed: &Observed) -> Event {
+fn warning(observed: &Observed) -> Event {
     let keys: Vec<_> =
         observed.metadata.labels.keys().filter(|key| is_tracking(key)).map(String::as_str).collect();
     let message = format!(
@@ -84,13 +88,58 @@ fn asked_for(observed: &Observed, what: &ObjectId, object: &AnyObject) -> String
     json!([patches, own]).to_string()
 }
 
-/// Live reads must confirm it, because a deletion with `--cascade=orphan` removes owners too.
-pub(crate) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
+/// An object without our labels is found only when a new cluster tries to create it, so those before it may exist (H-7).
+pub(crate) fn refuse_taken_names<'a>(Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
+    if let Some(left) = observed.former.first() {
+        let message = format!(
+            "{left} still exists, and belongs to a deleted cluster of this name; if garbage collection does \
+             not delete it soon, check its finalizers"
+        );
+        return Proposal::step(Step::refuse(reconciled::WAITING_FOR_FORMER_CLUSTER, message));
+    }
+    let Some(foreign) = observed.foreign.first() else { return Proposal::default() };
+    let owner = match &foreign.owner {
+        Some(owner) => format!("belongs to {owner}"),
+        None => "was created by somebody else".to_owned(),
+    };
+    let message = format!("{} exists already and {owner}; give this cluster another name", foreign.object);
+    Proposal::step(Step::refuse(reconciled::APPLY_FAILED, message))
+}
+
+/// Objects come back from a backup in any order, so nothing is written before the others have had their time (H-75).
+pub(crate) fn await_backup<'a>(
+    situation @ Situation { observed, desired, .. }: &Situation<'_>,
+) -> Proposal<'a> {
+    owners::awaited(observed, desired, situation.record())
+        .map_or_default(|message| Proposal::step(Step::refuse(reconciled::WAITING_FOR_RESTORE, message)))
+        .again_at(observed, owners::quiet_at(observed))
+}
+
+/// Live reads must confirm that objects have lost their owner, because a deletion with `--cascade=orphan` removes owners too.
+pub(crate) fn take_back<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {
     let Situation { observed, desired, .. } = situation;
-    plan.effects.push(Effect::AddFinalizer);
-    plan.effects.extend(owners::patches(observed, desired));
-    plan.effects
-        .extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(desired, &record))));
-    plan.disruptive = true;
-    plan.events.push(Event::normal(event::TAKEN_BACK, "the generated objects belong to this cluster again"));
+    let mut effects = owners::patches(observed, desired);
+    effects.extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(desired, &record))));
+    if effects.is_empty() {
+        return Proposal::default();
+    }
+    let write = |plan: &mut ClusterPlan, _| {
+        plan.effects.push(Effect::AddFinalizer);
+        plan.effects.extend(effects);
+        plan.disruptive = true;
+        plan.events
+            .push(Event::normal(event::TAKEN_BACK, "the generated objects belong to this cluster again"));
+    };
+    Proposal::step(Step::new("TakeBack", "taking back its objects", write).of_kind(proposal::Kind::Records))
+}
+
+/// Removes the marks of deployment tools that stored objects have from their Cluster (H-5). Many objects, such as the CAs,
+/// are written only once, so no apply would.
+pub(crate) fn remove_tracking<'a>(Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
+    let removals = removals(observed);
+    if removals.is_empty() || observed.restore.is_paused {
+        return Proposal::default();
+    }
+    let writes = Writes { events: vec![warning(observed)], ..Writes::independent(removals) };
+    Proposal::default().along(|_, is_disruptive| !is_disruptive, writes)
 }

@@ -1,13 +1,13 @@
 //! Which blockers apply. Each is evaluated only when the table asks for it.
 
-use k0s::quorum;
+use crate::observed::etcd_readiness::EtcdReadiness;
 
 use super::keys;
 use super::mode::{self, Cause, Mode};
 use super::permits::{self, Blocker, Disruption, Permit, StatefulSetRole};
 use crate::data_loss::loss::Loss;
 use crate::desired::pod_security;
-use crate::etcd::membership::{self, MemberStep};
+use crate::etcd::membership::MemberStep;
 use crate::hibernation;
 use crate::nodes::{dead, only_copy};
 use crate::observed::data_record::DataPhase;
@@ -27,10 +27,16 @@ impl Situation<'_> {
         if self.desired.runs_etcd() { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane }
     }
 
+    /// Whether a control plane that wakes up still waits for etcd. A member that does not come back must not keep it asleep.
+    pub(crate) fn waits_for_etcd(&self) -> bool {
+        self.membership.is_some()
+            && hibernation::is_stopped(self.observed)
+            && !EtcdReadiness::of(self.observed, self.record()).has_woken_up()
+    }
+
     fn has(&self, blocker: Blocker) -> bool {
         let (observed, etcd) = (self.observed, self.membership.as_ref());
-        let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some()).count();
-        let members = self.record().map_or(usize::MAX, |record| record.members.len());
+        let readiness = EtcdReadiness::of(observed, self.record());
         match blocker {
             Blocker::CertificatesUnusable => self.certificates.unusable,
             // The pods mount the Secrets of all CAs, so none can start before those exist.
@@ -68,16 +74,16 @@ impl Situation<'_> {
             }),
             Blocker::MostNodesDown => dead::most_are_down(observed),
             Blocker::PodOnDeadNode => dead::dead_node(observed).is_some(),
-            Blocker::QuorumLost => etcd.is_some() && ready < quorum(members),
-            Blocker::EtcdDegraded => etcd.is_some() && ready < members.max(observed.etcd_pods.len()),
-            Blocker::TwoMembers => members == 2,
+            Blocker::QuorumLost => etcd.is_some() && !readiness.has_enough_ready_pods(),
+            Blocker::EtcdDegraded => etcd.is_some() && !readiness.is_complete(),
+            Blocker::TwoMembers => self.record().is_some_and(|record| record.members.len() == 2),
             Blocker::MemberChanging => {
                 self.record().is_some_and(|record| record.joining.is_some())
                     || !matches!(self.member_step, MemberStep::Nothing | MemberStep::Wait(_))
             }
             Blocker::MemberWaiting => matches!(self.member_step, MemberStep::Wait(_)),
             Blocker::EtcdRestarting => {
-                !matches!(self.etcd_restart.0, Restart::Nothing | Restart::OutsideWindow(_))
+                !matches!(self.etcd_restart.restart, Restart::Nothing | Restart::OutsideWindow(_))
             }
             Blocker::ComponentsUnproven => self.halt().is_some(),
             Blocker::VolumeInUse => {
@@ -109,13 +115,7 @@ impl Situation<'_> {
                 Mode::Stopping(Cause::StaleTemplate("keyring"))
             }
             None if self.conversion == Conversion::Stopping => Mode::Stopping(Cause::GoConversion),
-            None if self
-                .membership
-                .as_ref()
-                .is_some_and(|etcd| membership::waits_for_etcd(observed, etcd)) =>
-            {
-                Mode::Starting
-            }
+            None if self.waits_for_etcd() => Mode::Starting,
             None => Mode::Running,
         }
     }

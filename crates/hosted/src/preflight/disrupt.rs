@@ -1,7 +1,13 @@
-//! The only module that ends pods, lowers replicas, removes members or deletes PVCs. Each of these takes a [`Permit`].
+//! The only module that ends pods, lowers replicas, removes members or deletes PVCs. Each function takes a
+//! [`Permit`], and returns no effect if that is for another disruption.
 
+use crate::certificates::kept_cas;
+use crate::plan::ClusterPlan;
+use crate::plan::remove;
+use crate::storage::replacement;
 use api::records::KEEPS_POD;
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::Resource;
 use reconcile::{Effect, Guard, ObjectId};
@@ -9,7 +15,6 @@ use serde_json::{Value, json};
 
 use super::permits::{Disruption, Permit, StatefulSetRole, Urgency};
 use crate::action::Action;
-use crate::decide::PodRestart;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PodFact, PvcFact, StatefulSetFact};
 use crate::resources::inventory::Part;
@@ -23,34 +28,52 @@ fn delete<K: Resource<DynamicType = ()>>(observed: &Observed, name: &str, uid: &
     Effect::Delete { what: ObjectId::of::<K>(&observed.metadata.namespace, name), uid: uid.to_owned() }
 }
 
-pub fn restart(_: Permit, observed: &Observed, pod: &PodRestart) -> Effect<Action> {
-    delete::<Pod>(observed, &pod.name, &pod.uid)
+pub fn force(permit: Permit, pod: &Object<PodFact>) -> Option<Effect<Action>> {
+    (permit.disruption() == Disruption::ForceDelete)
+        .then(|| Effect::Act(Action::ForcePod(pod.name.clone(), pod.uid.clone())))
 }
 
-pub fn force(_: Permit, pod: &PodRestart) -> Effect<Action> {
-    Effect::Act(Action::ForcePod(pod.name.clone(), pod.uid.clone()))
+pub fn remove_member(permit: Permit, id: &str) -> Option<Effect<Action>> {
+    matches!(permit.disruption(), Disruption::RemoveMember | Disruption::DiscardData)
+        .then(|| Effect::Act(Action::Remove(id.to_owned())))
 }
 
-pub fn remove_member(_: Permit, id: &str) -> Effect<Action> {
-    Effect::Act(Action::Remove(id.to_owned()))
+pub fn delete_pod(permit: Permit, observed: &Observed, pod: &Object<PodFact>) -> Option<Effect<Action>> {
+    let is_in = |role: StatefulSetRole| role.pods(observed).iter().any(|it| it.name == pod.name);
+    let is_permitted = match permit.disruption() {
+        Disruption::Restart(role, _) => is_in(role),
+        // Nothing blocks this, so it must end no member of etcd and no API server.
+        Disruption::ScaleDown => {
+            let serves = is_in(StatefulSetRole::ControlPlane) && pod.fact.ready_since.is_some();
+            !serves && !is_in(StatefulSetRole::Etcd)
+        }
+        other => other == Disruption::DiscardData,
+    };
+    is_permitted.then(|| delete::<Pod>(observed, &pod.name, &pod.uid))
 }
 
-pub fn delete_pod(_: Permit, observed: &Observed, pod: &Object<PodFact>) -> Effect<Action> {
-    delete::<Pod>(observed, &pod.name, &pod.uid)
+pub fn delete_claim(permit: Permit, observed: &Observed, claim: &Object<PvcFact>) -> Option<Effect<Action>> {
+    gives_up_volumes(permit).then(|| delete::<PersistentVolumeClaim>(observed, &claim.name, &claim.uid))
 }
 
-pub fn delete_claim(_: Permit, observed: &Observed, claim: &Object<PvcFact>) -> Effect<Action> {
-    delete::<PersistentVolumeClaim>(observed, &claim.name, &claim.uid)
+pub fn delete_set(
+    permit: Permit,
+    observed: &Observed,
+    set: &Object<StatefulSetFact>,
+) -> Option<Effect<Action>> {
+    gives_up_volumes(permit).then(|| delete::<StatefulSet>(observed, &set.name, &set.uid))
 }
 
-pub fn delete_set(_: Permit, observed: &Observed, set: &Object<StatefulSetFact>) -> Effect<Action> {
-    delete::<StatefulSet>(observed, &set.name, &set.uid)
+fn gives_up_volumes(permit: Permit) -> bool {
+    matches!(permit.disruption(), Disruption::DiscardData | Disruption::CorrectVolumes)
 }
 
 /// Scales a StatefulSet to zero without declaring it.
-pub fn stop(_: Permit, observed: &Observed, set: &Object<StatefulSetFact>) -> Effect<Action> {
+pub fn stop(permit: Permit, observed: &Observed, set: &Object<StatefulSetFact>) -> Option<Effect<Action>> {
     let what = ObjectId::of::<StatefulSet>(&observed.metadata.namespace, &set.name);
-    Effect::Patch { what, guard: Guard::Uid(set.uid.clone()), patch: json!({"spec": {"replicas": 0}}) }
+    matches!(permit.disruption(), Disruption::ScaleToZero(_) | Disruption::DiscardData).then(|| {
+        Effect::Patch { what, guard: Guard::Uid(set.uid.clone()), patch: json!({"spec": {"replicas": 0}}) }
+    })
 }
 
 /// Declares a StatefulSet. It keeps its size if a smaller one is not permitted.
@@ -85,11 +108,23 @@ pub fn surplus_pods(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         Some(_) => situation.permit(Disruption::Restart(StatefulSetRole::ControlPlane, Urgency::Repair)),
         None => situation.permit(Disruption::ScaleDown),
     };
-    unneeded.filter_map(|pod| Some(delete_pod(permit(pod).ok()?, observed, pod))).collect()
+    unneeded.filter_map(|pod| delete_pod(permit(pod).ok()?, observed, pod)).collect()
 }
 
-/// Whether an effect deletes a pod or lowers replicas, so that live reads must confirm it.
-pub fn ends_pods(observed: &Observed, effect: &Effect<Action>) -> bool {
+/// Whether a plan rests on something that a cache may show wrongly, whichever step has made it.
+pub fn needs_live_reads(observed: &Observed, plan: &ClusterPlan) -> bool {
+    // The record of a StatefulSet may be deleted only if that exists again.
+    let deletes_record = replacement::records(observed)
+        .any(|record| plan.effects.contains(&remove::<Secret>(observed, &record.name, &record.uid)));
+    // The cache may still show the PVCs that a user has deleted in order to start empty.
+    let reuses_cas = plan.effects.iter().any(|effect| {
+        matches!(effect, Effect::Act(Action::MakeKeys { cas, .. }) if cas.iter().any(|ca| kept_cas::is_reused(observed, *ca)))
+    });
+    deletes_record || reuses_cas || plan.all_effects().any(|effect| ends_pods(observed, effect))
+}
+
+/// Whether an effect deletes a pod or lowers replicas.
+fn ends_pods(observed: &Observed, effect: &Effect<Action>) -> bool {
     let lowers = |name: Option<&String>, body: &Value| {
         let live = observed.sets().find(|set| Some(&set.name) == name);
         live.zip(body["spec"]["replicas"].as_i64())

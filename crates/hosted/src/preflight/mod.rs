@@ -6,5 +6,6 @@ pub mod extent;
 pub mod keys;
 pub mod mode;
 pub mod permits;
+pub mod stopping;
 #[cfg(test)]
 mod tests;

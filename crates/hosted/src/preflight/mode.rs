@@ -1,10 +1,9 @@
 //! Whether a cluster runs, and why not. The mode is derived in each reconcile, so a manager that has restarted goes on where
 //! it was.
 
-use crate::certificates::new_cas;
-use crate::hibernation;
 use crate::observed::Observed;
 use crate::restore::request;
+use crate::{ca_replacement, hibernation};
 
 /// The control plane has pods only while it is `Running`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +38,7 @@ pub fn operation(observed: &Observed) -> Option<Cause> {
     } else if request::keeps_down(observed) {
         Some(Cause::Restore)
     } else {
-        new_cas::have_begun(observed).then_some(Cause::NewCas)
+        ca_replacement::have_begun(observed).then_some(Cause::NewCas)
     }
 }
 

@@ -214,12 +214,18 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
     }
 }
 
-/// Proof that the table was consulted. Only [`request`] can make one.
+/// Proof that the table allows one disruption. Only [`request`] can make one.
 #[derive(Clone, Copy, Debug)]
-pub struct Permit(());
+pub struct Permit(Disruption);
+
+impl Permit {
+    pub fn disruption(self) -> Disruption {
+        self.0
+    }
+}
 
 /// The permit for a disruption, or the first blocker that applies and stands in its way.
 pub fn request(disruption: Disruption, applies: impl Fn(Blocker) -> bool) -> Result<Permit, Blocker> {
     let found = BLOCKERS.iter().find(|blocker| blocks(**blocker, disruption) && applies(**blocker));
-    found.map_or(Ok(Permit(())), |blocker| Err(*blocker))
+    found.map_or(Ok(Permit(disruption)), |blocker| Err(*blocker))
 }

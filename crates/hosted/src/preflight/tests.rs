@@ -1,5 +1,9 @@
-//! The table of blockers in the manual (H-103).
+//! The table of permits (H-103).
 
+use super::disrupt;
+use super::permits::{Permit, request};
+use crate::action::Action;
+use reconcile::Effect;
 use testbed::manual::{ensure_current, file};
 
 use super::permits::{BLOCKERS, Disruption, StatefulSetRole, Urgency, blocks};
@@ -45,4 +49,23 @@ fn h103_the_manual_has_the_table() {
     let (before, table) = page.split_once(HEADER).unwrap();
     let (_, after) = table.split_once("\n\n").unwrap();
     ensure_current(PAGE, &format!("{before}{HEADER}{rows}\n\n{after}")).unwrap();
+}
+
+#[test]
+fn h103_a_permit_carries_out_no_other_disruption() {
+    let observed = &crate::tests::settled::settled(crate::tests::settled::ETCD);
+    let (pod, member, set) = (&observed.pods[0], &observed.etcd_pods[0], observed.etcd.as_ref().unwrap());
+    let permitted_by = |effect: &dyn Fn(Permit) -> Option<Effect<Action>>| {
+        let all = disruptions().into_iter().filter(|it| effect(request(*it, |_| false).unwrap()).is_some());
+        let mut names: Vec<_> = all.map(|it| format!("{it:?}").split(',').next().unwrap().to_owned()).collect();
+        names.dedup();
+        names.join(" ")
+    };
+    assert_eq!(permitted_by(&|it| disrupt::delete_pod(it, observed, pod)), "Restart(ControlPlane DiscardData");
+    assert_eq!(permitted_by(&|it| disrupt::delete_pod(it, observed, member)), "Restart(Etcd DiscardData");
+    assert_eq!(permitted_by(&|it| disrupt::force(it, pod)), "ForceDelete");
+    assert_eq!(permitted_by(&|it| disrupt::remove_member(it, "a1")), "RemoveMember DiscardData");
+    assert_eq!(permitted_by(&|it| disrupt::delete_claim(it, observed, &observed.claims[0])), "CorrectVolumes DiscardData");
+    assert_eq!(permitted_by(&|it| disrupt::delete_set(it, observed, set)), "CorrectVolumes DiscardData");
+    assert_eq!(permitted_by(&|it| disrupt::stop(it, observed, set)), "ScaleToZero(ControlPlane) ScaleToZero(Etcd) DiscardData");
 }

@@ -1,12 +1,10 @@
 //! Restarts an etcd that has lost its quorum from one surviving member (H-124 to H-126).
 
-mod decide;
 mod observe;
 pub mod plan;
 pub mod resources;
 pub mod stages;
 pub mod status;
-pub mod stored;
-pub mod survivor;
+mod survivor;
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 
-use super::survivor;
 use crate::desired::validation;
 use crate::etcd::client::{Connection, Identity};
 use crate::etcd::questions;
@@ -14,8 +13,8 @@ use crate::observed::facts::{Object, PodFact};
 
 impl Reader<'_> {
     pub(crate) async fn read_survivors(&self, observed: &mut Observed) -> anyhow::Result<()> {
-        let lacks_record = survivor::lacks_record(observed);
-        if !lacks_record && !survivor::is_looked_for(observed) {
+        let lacks_record = questions::lacks_record(observed);
+        if !lacks_record && !questions::is_looked_for(observed) {
             return Ok(());
         }
         let Ok(desired) = validation::desired(observed) else { return Ok(()) };

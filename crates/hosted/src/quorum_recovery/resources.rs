@@ -1,14 +1,14 @@
-//! The objects of a quorum's recovery: the pod that works on the survivor's volume, and what isolates the other members.
+//! The pod that works on the survivor's volume.
 
 use std::collections::BTreeMap;
 
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::stored::{QuorumRecovery, Stage};
 use crate::desired::Desired;
 use crate::observed::facts::{StatefulSetFact, main_container};
 use crate::observed::labels::Component;
+use crate::observed::survivor::QuorumRecovery;
 use crate::resources::etcd::peers;
 
 /// Makes a new etcd of the member's database, as a restore does. `--force-new-cluster` would keep the id of the cluster, so
@@ -82,23 +82,4 @@ fn push(list: &mut Value, item: Value) {
     if let Value::Array(items) = list {
         items.push(item);
     }
-}
-
-/// A Service of etcd that leads only to the survivor. The StatefulSet also starts the pods with lower ordinals, which may
-/// have their former data. Without names they cannot find each other, and no API server reaches them (H-125).
-pub fn isolate(mut service: DynamicObject, recovery: Option<QuorumRecovery>) -> DynamicObject {
-    if let Some(recovery) = recovery.filter(|it| it.stage != Stage::Checking) {
-        service.data["spec"]["selector"]["statefulset.kubernetes.io/pod-name"] = recovery.survivor.into();
-    }
-    service
-}
-
-/// The policy of etcd, with the manager as a client of the peer port too.
-pub fn admit_manager(mut policy: DynamicObject) -> DynamicObject {
-    let rules = &mut policy.data["spec"]["ingress"];
-    let clients = rules[0]["from"].as_array().cloned().unwrap_or_default();
-    for manager in clients.into_iter().filter(|it| it["namespaceSelector"].is_object()) {
-        push(&mut rules[1]["from"], manager);
-    }
-    policy
 }

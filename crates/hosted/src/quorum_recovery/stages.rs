@@ -6,17 +6,19 @@
 //! 3. `Rewriting`: make the survivor the only member of a new etcd, and record that.
 //! 4. `Starting`: when an API server is Ready, the rules for members delete the other PVCs. Then end, so that they add members.
 
+use crate::observed::etcd_readiness::EtcdReadiness;
+use crate::proposal::Progress;
 use api::quorum::{RECOVER_ETCD, RecoveryOffer};
 use api::reasons::cluster::restoring as reasons;
 use jiff::SignedDuration;
+use jiff::Timestamp;
 
-use super::stored::{QuorumRecovery, Stage};
-use super::survivor::lacks_quorum;
 use crate::etcd::membership::Membership;
 use crate::observed::Observed;
 use crate::observed::members_record::{MembersRecord, Phase, RecordedMember};
+use crate::observed::survivor::{QuorumRecovery, Stage};
 use crate::preflight::permits::Disruption;
-use crate::restore::phases::{DataStep, Recovery, unless_gone};
+use crate::preflight::stopping::unless_gone;
 use crate::storage::deleted;
 
 /// A pod without data uses all of its grace period. Its node is suspected only if the kubelet has not ended it this much later.
@@ -33,10 +35,16 @@ impl QuorumStep {
     }
 }
 
-/// What the recovery does or waits for, unless other rules may go on.
-pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -> Option<Recovery> {
+pub enum Next {
+    Write(QuorumStep),
+    /// Wait, and look again at this time.
+    Wait(Progress, Option<Timestamp>),
+}
+
+/// What the recovery does or waits for, unless other operations may go on.
+pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer>) -> Option<Next> {
     let (record, recovery) = (etcd.record.as_ref()?, observed.quorum_recovery());
-    let step = |step| Some(Recovery { step: Some(DataStep::Quorum(Box::new(step))), ..Recovery::default() });
+    let step = |step| Some(Next::Write(step));
     let name = recovery.as_ref().and_then(|it| it.pod(&observed.names()));
     // One that is ending is of an attempt that was cancelled.
     let (pod, former): (Vec<_>, Vec<_>) =
@@ -61,13 +69,16 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     let earlier = observed.now - KILLING;
     let stopping = unless_gone(earlier, observed.control_plane.as_ref(), &observed.pods)
         .or_else(|| unless_gone(earlier, observed.etcd.as_ref(), &observed.etcd_pods));
-    if let Some(stopping) = stopping {
-        return Some(Recovery { timer: stopping.timer.map(|at| at + KILLING), ..stopping });
+    if let Some((message, timer)) = stopping {
+        return Some(Next::Wait(
+            Progress::new(reasons::STOPPING.name, message),
+            timer.map(|at| at + KILLING),
+        ));
     }
     // These pods belong to no StatefulSet, so their changes trigger no reconcile.
     let wait = |message: String, seconds| {
         let timer = observed.now.checked_add(SignedDuration::from_secs(seconds)).ok();
-        Some(Recovery { timer, progress: Some((reasons::FILLING_VOLUME, message)), ..Recovery::default() })
+        Some(Next::Wait(Progress::new(reasons::FILLING_VOLUME.name, message), timer))
     };
     if let Some(pod) = former.first() {
         return wait(format!("waiting for pod {} to end", pod.name), 1);
@@ -106,11 +117,6 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     }
 }
 
-/// Whether no member may change, and so no PVC be deleted, because the API is not back yet (H-125).
-pub fn holds_members(observed: &Observed) -> bool {
-    observed.ready() == 0 && observed.quorum_recovery().is_some()
-}
-
 /// The recovery that the user has asked for. The confirmation fits only the data that the user has been shown.
 fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecovery> {
     let confirmation = offer
@@ -131,7 +137,7 @@ fn confirmed(observed: &Observed, offer: &RecoveryOffer) -> Option<QuorumRecover
 fn is_cancelled(observed: &Observed, record: &MembersRecord, recovery: &QuorumRecovery) -> bool {
     let has_volume = observed.etcd_claim(&recovery.survivor).is_some_and(|claim| claim.uid == recovery.claim);
     let is_desired = observed.metadata.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
-        && lacks_quorum(observed, record)
+        && !EtcdReadiness::of(observed, Some(record)).has_quorum()
         && deleted::of(observed).is_none();
     !has_volume || (recovery.stage == Stage::Checking && !is_desired)
 }

@@ -1,36 +1,42 @@
 //! What the conditions say while a lost quorum is recovered.
 
-use api::reasons::cluster::{available, control_plane_functional as functional, etcd_healthy};
+use crate::observed::facts::pod_problem;
+use crate::proposal::Progress;
+use crate::status::Report;
+use api::reasons::cluster::etcd_healthy;
 use reconcile::Condition;
 
-use super::stored::Stage;
-use crate::observed::facts::pod_problem;
+use crate::observed::survivor::Stage;
 use crate::preflight::mode;
 use crate::situation::Situation;
 
-/// Corrects the conditions that would report a hibernation or a lost quorum.
-pub(crate) fn add(situation: &Situation<'_>, conditions: &mut [Condition]) {
-    let Some(message) = progress(situation) else { return };
-    for condition in conditions {
-        if condition.type_ == etcd_healthy::TYPE {
-            *condition = Condition::new(etcd_healthy::TYPE, false, etcd_healthy::RECOVERING, &message);
-        } else if condition.reason == functional::HIBERNATED && situation.observed.stops_for_quorum() {
-            functional::RESTORING.name.clone_into(&mut condition.reason);
-            if [available::TYPE, functional::TYPE].contains(&condition.type_) {
-                condition.message.clone_from(&message);
-            }
-        }
+/// What the conditions say in place of a hibernation, while a recovery keeps the cluster down.
+pub(crate) fn downtime(situation: &Situation<'_>, progress: Option<&Progress>) -> Option<String> {
+    state(situation, progress).filter(|_| situation.observed.stops_for_quorum())
+}
+
+/// Adds the offer, and reports a recovery that has begun in the condition `EtcdHealthy`.
+pub(crate) fn add(report: &mut Report, situation: &Situation<'_>, progress: Option<&Progress>) {
+    if let Some(etcd) = &mut report.status.etcd {
+        etcd.recovery = super::plan::offer(situation);
+    }
+    if let Some(message) = state(situation, progress)
+        && let Some(condition) = report.condition(etcd_healthy::TYPE)
+    {
+        *condition = Condition::new(etcd_healthy::TYPE, false, etcd_healthy::RECOVERING, message);
     }
 }
 
-fn progress(Situation { observed, recovery: next, membership, .. }: &Situation<'_>) -> Option<String> {
+pub(super) fn state(
+    Situation { observed, membership, .. }: &Situation<'_>,
+    progress: Option<&Progress>,
+) -> Option<String> {
     let recovery = observed.quorum_recovery()?;
     let survivor = &recovery.survivor;
     let state = match recovery.stage {
-        Stage::Checking | Stage::Rewriting => next
-            .progress
-            .clone()
-            .map_or_else(|| "its database is being prepared".to_owned(), |(_, text)| text),
+        Stage::Checking | Stage::Rewriting => {
+            progress.map_or_else(|| "its database is being prepared".to_owned(), |it| it.message.clone())
+        }
         // Another operation has stopped the cluster since, or the survivor is lost too.
         Stage::Starting if mode::is_down(observed) || !membership.as_ref()?.has_durable_data(survivor) => {
             return None;

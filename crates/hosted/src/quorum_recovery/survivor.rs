@@ -1,8 +1,6 @@
 //! From which member an etcd without a quorum can restart (H-124).
 
 use api::quorum::{MemberFinding, RecoveryOffer};
-use api::reasons::cluster::etcd_healthy;
-use cluster_api::conditions::find;
 use k0s::{digest, quorum};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::json;
@@ -10,35 +8,8 @@ use serde_json::json;
 use crate::etcd::facts::Answer;
 use crate::etcd::membership::Membership;
 use crate::nodes::dead::dead_node;
-use crate::observed::members_record::MembersRecord;
-use crate::observed::{Observed, go_template};
-use crate::preflight::mode;
+use crate::observed::Observed;
 use crate::preflight::permits::Blocker;
-
-/// Whether fewer members are Ready than a quorum needs.
-pub fn lacks_quorum(observed: &Observed, record: &MembersRecord) -> bool {
-    let ready = observed.etcd_pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting);
-    let voters = ready.filter(|pod| record.members.iter().any(|member| member.name == pod.name));
-    voters.count() < quorum(record.members.len())
-}
-
-/// Whether each member is asked for the others, because neither a record nor a quorum tells who they are.
-pub fn lacks_record(observed: &Observed) -> bool {
-    !observed.etcd_pods.is_empty()
-        && observed.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none())
-        && observed.etcd_record().is_none()
-        && !mode::is_down(observed)
-        && !go_template::is_in_etcd(observed)
-}
-
-/// Whether each member is asked how far it has got. Members that are merely starting would only make the reconcile wait, so
-/// the condition must have reported the loss.
-pub fn is_looked_for(observed: &Observed) -> bool {
-    find(&observed.status.conditions, etcd_healthy::TYPE)
-        .is_some_and(|it| it.reason == etcd_healthy::QUORUM_LOST)
-        && !observed.stops_for_quorum()
-        && observed.etcd_record().is_some_and(|record| lacks_quorum(observed, &record))
-}
 
 /// The offer, once the members have been asked. `blocker` is what the table of permits has against a recovery.
 pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -> Option<RecoveryOffer> {

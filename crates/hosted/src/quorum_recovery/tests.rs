@@ -9,13 +9,13 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::resources;
-use super::stored::{QuorumRecovery, Stage};
 use crate::etcd::facts::Answer;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PodFact};
 use crate::observed::members_record::{MembersRecord, Phase};
 use crate::observed::placement::Host;
-use crate::plan::plan;
+use crate::observed::survivor::{QuorumRecovery, Stage};
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, later, settled, three_members};
 use crate::tests::world::{
     applied, desired, effects, exposed, named, noon, reconciled, running, with_keys, with_spec,

@@ -2,6 +2,7 @@
 
 use api::defaults::MOST_REPLICAS;
 use api::hosted::CertificateType;
+use api::quantity;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
@@ -13,7 +14,6 @@ use super::{
 };
 use crate::desired::{DataVolume, Desired, canonical};
 use crate::observed::labels::{Component, clean};
-use api::quantity;
 
 /// k0s gives files to the user of a component and then sets their mode (CHOWN, FOWNER), writes to files that belong to
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).

@@ -11,7 +11,6 @@ use super::{container, owner_check, restricted, service};
 use crate::desired::{Desired, canonical};
 use crate::observed::labels::{Component, clean};
 use crate::observed::members_record::MembersRecord;
-use crate::quorum_recovery::stored::QuorumRecovery;
 
 /// A member with data on its volume starts with that. One without waits until the ConfigMap has a file for it, which
 /// says how to start. As it never starts without that file, it cannot create a second cluster (H-30).
@@ -54,17 +53,13 @@ pub fn client_service(desired: &Desired<'_>) -> DynamicObject {
 
 /// The ConfigMap with the record of the members and the file of each member that may start without data.
 pub fn members(desired: &Desired<'_>, record: &MembersRecord) -> DynamicObject {
-    members_during(desired, record, None)
+    members_as(desired, record, record.text())
 }
 
-/// The same ConfigMap with the record of a quorum's recovery.
-pub(crate) fn members_during(
-    desired: &Desired<'_>,
-    record: &MembersRecord,
-    recovery: Option<&QuorumRecovery>,
-) -> DynamicObject {
+/// That ConfigMap with this text in `members.json`.
+pub(crate) fn members_as(desired: &Desired<'_>, record: &MembersRecord, text: String) -> DynamicObject {
     let mut data = record.files(&peers(desired));
-    data.insert("members.json".to_owned(), recovery.map_or_else(|| record.text(), |it| it.text_with(record)));
+    data.insert("members.json".to_owned(), text);
     desired.metadata.config_map(&desired.names.etcd_members(), Component::Etcd, &json!(data))
 }
 
@@ -229,6 +224,15 @@ pub fn patch(image: &str) -> Option<u32> {
 
 fn number(image: &str, place: usize) -> Option<u32> {
     Image::of(image).tag?.trim_start_matches('v').split(['.', '-']).nth(place)?.parse().ok()
+}
+
+/// A Service of etcd that leads only to the survivor. The StatefulSet also starts the pods with lower ordinals, which may
+/// have their former data. Without names they cannot find each other, and no API server reaches them (H-125).
+pub fn isolate(mut service: DynamicObject, survivor: Option<String>) -> DynamicObject {
+    if let Some(survivor) = survivor {
+        service.data["spec"]["selector"]["statefulset.kubernetes.io/pod-name"] = survivor.into();
+    }
+    service
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 pub mod prune;
 
+use crate::resources::customise;
+use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use reconcile::{Effect, Guard, ObjectId, part_of};
@@ -10,15 +12,15 @@ use workload::keys::KubeconfigState;
 
 use super::inventory::{self, Item, Part};
 use super::restricted::POD_USER;
-use super::{etcd, manifests, routes, script, service, template, worker_proxy};
+use super::{etcd, manifests, policies, routes, script, service, template, worker_proxy};
 use crate::action::Action;
 use crate::certificates::kept_cas;
-use crate::decide::Step;
 use crate::desired::accepted;
 use crate::desired::tuned::TUNED;
 use crate::desired::unpacked::UNPACKED_IMAGE;
 use crate::endpoint::plan::former_routes;
-use crate::etcd::membership::{MemberStep, Membership};
+use crate::etcd::membership::Membership;
+use crate::etcd::questions::{is_looked_for, lacks_record};
 use crate::nodes::{budgets, only_copy};
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PvcFact};
@@ -28,11 +30,10 @@ use crate::plan::{ClusterPlan, annotate_cluster};
 use crate::preflight::disrupt;
 use crate::preflight::mode::Mode;
 use crate::preflight::permits::StatefulSetRole;
-use crate::quorum_recovery::survivor::{is_looked_for, lacks_record};
 use crate::situation::Situation;
 use crate::storage::{self, claims, marks, retention, self_growth};
 use crate::takeover::{self, kept};
-use crate::{data_loss, endpoint, hosting_cluster, quorum_recovery};
+use crate::{data_loss, endpoint, hosting_cluster};
 use prune::{prune, switched_off};
 
 /// What does not depend on the address of the Service: the finalizer, the Service itself, the choices of image and volume,
@@ -60,18 +61,30 @@ pub(crate) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     effects
 }
 
-/// Everything, as far as it can be built already. The step may change the size of a StatefulSet, or the record of etcd.
-pub(crate) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
+/// What a step changes in the objects that it declares.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Change<'a> {
+    Nothing,
+    /// The control plane gets a second pod.
+    Surge,
+    EtcdReplicas(i32),
+    EtcdRecord(&'a MembersRecord),
+    /// A StatefulSet is about to be created again, so its PVCs are not released.
+    ReplaceStatefulSet,
+}
+
+/// Declares everything, as far as it can be built already.
+pub(crate) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, change: Change<'_>) {
     let (observed, desired) = (situation.observed, &situation.desired);
     plan.effects = open(situation);
     plan.effects.extend(takeover::plan::prepare(situation));
-    if let Step::Membership(MemberStep::Resize(replicas)) = step {
-        plan.effects.extend(claims::left_behind(observed, *replicas).map(|claim| label(observed, claim)));
+    if let Change::EtcdReplicas(replicas) = change {
+        plan.effects.extend(claims::left_behind(observed, replicas).map(|claim| label(observed, claim)));
     }
     let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
     let is_written = |part| !kept::is_frozen(observed, part, templates);
     let parts = inventory::needed(desired).filter(|item| is_written(item.part));
-    plan.effects.extend(parts.filter_map(|item| write(situation, step, &item)));
+    plan.effects.extend(parts.filter_map(|item| write(situation, change, &item)));
     plan.effects.extend(prune(situation));
     let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(desired, endpoint));
     match endpoint.filter(|_| is_written(Part::Endpoint)) {
@@ -88,12 +101,12 @@ pub(crate) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(disrupt::surplus_pods(situation));
     plan.independent.extend(switched_off(situation));
     plan.independent.extend(hosting_cluster::plan::record_handover(observed));
-    takeover::plan::accompany(plan, situation);
+    takeover::plan::declare(plan, situation);
     // Go knows no budgets, and would leave ours behind. Only the last copy of the data is worth that.
     let templates = templates
         .map(|template| template.filter(|it| !template::stays(it) || only_copy::is_pinned(observed)));
     plan.independent.extend(budgets::effects(observed, desired, situation.record(), templates));
-    if !matches!(step, Step::Replace(..)) {
+    if change != Change::ReplaceStatefulSet {
         plan.independent.extend(retention::release(observed));
     }
     data_loss::plan::mark(plan, situation);
@@ -129,12 +142,16 @@ pub(crate) fn leave_out(plan: &mut ClusterPlan, set: &str) {
 }
 
 /// The write that a part needs, if it can be built already.
-fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item) -> Option<Effect<Action>> {
+fn write(
+    situation: &Situation<'_>,
+    change: Change<'_>,
+    Item { part, name, .. }: &Item,
+) -> Option<Effect<Action>> {
     let Situation { observed, desired, certificates, .. } = situation;
     let act = |is_due: bool, action| is_due.then_some(Effect::Act(action));
     let build = || part.build(desired, situation.discovered().as_ref());
-    let record = match step {
-        Step::Membership(MemberStep::Record(record)) => Some(record),
+    let record = match change {
+        Change::EtcdRecord(record) => Some(record),
         _ => situation.record(),
     };
     // Without its data source Secret, only the running template tells.
@@ -148,14 +165,10 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::Policy | Part::EtcdPolicy => {
             let policy = build().filter(|it| observed.followed.is_current() || observed.lacks(it))?;
             let asks_peers = *part == Part::EtcdPolicy && (is_looked_for(observed) || lacks_record(observed));
-            Some(Effect::apply(if asks_peers {
-                quorum_recovery::resources::admit_manager(policy)
-            } else {
-                policy
-            }))
+            Some(Effect::apply(if asks_peers { policies::admit_manager(policy) } else { policy }))
         }
         Part::EtcdPeers | Part::EtcdClients => {
-            Some(Effect::apply(quorum_recovery::resources::isolate(build()?, observed.quorum_recovery())))
+            Some(Effect::apply(etcd::isolate(build()?, observed.survivor())))
         }
         Part::Telemetry if observed.metadata.served().is_some() && is_guarded() => {
             let mut map = build()?;
@@ -184,12 +197,12 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
             )
         }
         Part::EtcdMembers => {
-            Some(Effect::apply(etcd::members_during(desired, record?, observed.quorum_recovery().as_ref())))
+            Some(Effect::apply(etcd::members_as(desired, record?, observed.members_text(record?))))
         }
         Part::Etcd => disrupt::declare_set(
             situation,
             StatefulSetRole::Etcd,
-            etcd_replicas(situation, step, record)?,
+            etcd_replicas(situation, change, record)?,
             situation.etcd_template.as_ref()?,
         ),
         Part::ControlPlane => {
@@ -197,7 +210,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
                 .template
                 .as_ref()
                 .filter(|it| situation.config_secret.is_some() || template::stays(it))?;
-            let replicas = if *step == Step::Surge { 2 } else { situation.replicas };
+            let replicas = if change == Change::Surge { 2 } else { situation.replicas };
             disrupt::declare_set(situation, StatefulSetRole::ControlPlane, replicas, template)
         }
         Part::AcceptedSpec => {
@@ -213,11 +226,15 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
     }
 }
 
-fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&MembersRecord>) -> Option<i32> {
+fn etcd_replicas(
+    situation: &Situation<'_>,
+    change: Change<'_>,
+    record: Option<&MembersRecord>,
+) -> Option<i32> {
     let Membership { claims, replicas, .. } = situation.membership.as_ref()?;
     let by_claims = claims.iter().filter_map(|claim| Some(ordinal(&claim.pod)? + 1)).max();
-    match step {
-        Step::Membership(MemberStep::Resize(replicas)) => Some(*replicas),
+    match change {
+        Change::EtcdReplicas(replicas) => Some(replicas),
         _ if matches!(situation.mode, Mode::Stopped(_)) => Some(0),
         // A StatefulSet that was deleted or hibernated gets a pod for each member again, or for each PVC if the record is
         // lost, too (H-30).
@@ -231,4 +248,30 @@ pub(crate) fn label(observed: &Observed, claim: &Object<PvcFact>) -> Effect<Acti
     let mut object = part_of(&what, &claim.uid, json!({}));
     object.metadata.labels = Some(claims::labels(observed));
     Effect::apply(object)
+}
+
+/// Gives each declared object its patches. One that a patch of the last valid spec no longer fits stays as it is, and the
+/// rest is maintained.
+pub(crate) fn finish(plan: &mut ClusterPlan, situation: &Situation<'_>) -> Result<(), ValidationError> {
+    let (observed, mut unfit) = (situation.observed, None);
+    for effects in [&mut plan.effects, &mut plan.independent] {
+        effects.retain_mut(|effect| {
+            let Effect::Apply(object) = effect else { return true };
+            let customised = customise::declared(&situation.desired, object);
+            if let Some(live) = situation.service.filter(|_| situation.desired.node_ports_are_chosen()) {
+                service::keep_node_ports(object, live);
+            }
+            if observed.lacks(object) {
+                // Somebody else may have an object of this name that the caches lack (H-7).
+                reconcile::if_absent(object);
+            }
+            // A StatefulSet has its final pod template already, and must still get its size.
+            let is_set = object.types.as_ref().is_some_and(|types| types.kind == "StatefulSet");
+            if is_set && customised.is_err() {
+                reconcile::stored_differently(object);
+            }
+            customised.map_err(|error| unfit = Some(error)).is_ok() || is_set
+        });
+    }
+    unfit.filter(|_| observed.followed.is_current()).map_or(Ok(()), Err)
 }

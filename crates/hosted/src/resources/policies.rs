@@ -112,3 +112,13 @@ fn budget(desired: &Desired<'_>, name: &str, component: Component, spec: &Value)
     let kind = ("policy/v1", "PodDisruptionBudget");
     desired.spec.has_budgets().then(|| desired.metadata.object(kind, name, component, json!({"spec": spec})))
 }
+
+/// The policy of etcd, with the manager as a client of the peer port too.
+pub fn admit_manager(mut policy: DynamicObject) -> DynamicObject {
+    let rules = &mut policy.data["spec"]["ingress"];
+    let clients = rules[0]["from"].as_array().cloned().unwrap_or_default();
+    if let Some(peers) = rules[1]["from"].as_array_mut() {
+        peers.extend(clients.into_iter().filter(|it| it["namespaceSelector"].is_object()));
+    }
+    policy
+}

@@ -1,6 +1,5 @@
 //! The script that starts k0s.
 
-use crate::observed::facts::NO_DATA;
 use api::defaults::Backend;
 use cluster_api::ValidationError;
 use k0s::{Stacks, Version};
@@ -8,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{container, customise, nats, owner_check, quick_stop, restricted, storage, tuning};
 use crate::desired::{DataVolume, Desired};
-use crate::observed::facts::{Object, PodFact, StatefulSetFact};
+use crate::observed::facts::{NO_DATA, Object, PodFact, StatefulSetFact};
 use crate::observed::labels::Component;
 
 /// Copies the CAs to where k0s expects them. `server.*` are deleted, so that k0s issues them again for the names in the

@@ -8,7 +8,6 @@ use jiff::Timestamp;
 use reconcile::Condition;
 use snapshot_jobs::Outcome;
 
-use crate::etcd;
 use crate::observed::Observed;
 use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::observed::facts::{ConfigMapFact, Object};

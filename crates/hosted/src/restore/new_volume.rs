@@ -1,5 +1,6 @@
 //! The PVC that a restore fills, and the pod that will use it.
 
+use api::quantity;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
@@ -9,7 +10,6 @@ use crate::observed::labels::clean;
 use crate::resources::inventory::Part;
 use crate::resources::{customise, sample};
 use crate::storage::{claims, volumes};
-use api::quantity;
 
 /// Annotation of such a PVC: the restore that has created it.
 pub const CREATED_FOR: &str = "k0smotron.io/restore";

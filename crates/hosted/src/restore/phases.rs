@@ -8,12 +8,13 @@
 //! 4. `Replacing`: delete the other PVCs, and fill a new one.
 //! 5. `Starting`: wait for an API server, and until a copy is separated from its original (H-170).
 
+use crate::observed::etcd_readiness::EtcdReadiness;
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::restoring as reasons;
 use api::restore::AwaitedDeletion;
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
-use k0s::{digest, quorum};
+use k0s::digest;
 use serde_json::json;
 
 use super::request;
@@ -21,10 +22,9 @@ use crate::desired::Desired;
 use crate::hibernation;
 use crate::observed::Observed;
 use crate::observed::data_record::{DataPhase, DataRecord};
-use crate::observed::facts::{Object, PodFact, StatefulSetFact};
 use crate::observed::history::is_restored;
 use crate::observed::names::short;
-use crate::quorum_recovery::stages::QuorumStep;
+use crate::preflight::stopping::unless_gone;
 use crate::resources::script;
 use crate::storage::{claims, copies, deleted};
 
@@ -50,12 +50,6 @@ pub enum DataStep {
     CreateClaim(String),
     /// Make the filled PVC the database, and then change the record.
     Finish(Box<DataRecord>),
-    /// Generate the CAs again.
-    GenerateCas,
-    /// Record that pods trust the CAs with this digest.
-    TrustCas(String),
-    /// Take this step in the recovery of a lost quorum.
-    Quorum(Box<QuorumStep>),
 }
 
 /// A Job that should exist.
@@ -71,7 +65,7 @@ pub struct DesiredJob {
 
 /// What follows from the record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Recovery {
+pub struct Restore {
     /// The next write.
     pub step: Option<DataStep>,
     /// The Job that is needed. All others are deleted.
@@ -84,7 +78,7 @@ pub struct Recovery {
     pub timer: Option<Timestamp>,
 }
 
-impl Recovery {
+impl Restore {
     /// Derives it.
     pub fn of(observed: &Observed, desired: &Desired<'_>) -> Self {
         let Some(record) = observed.data_record() else { return Self::default() };
@@ -114,6 +108,10 @@ impl Recovery {
         Self { progress: Some((reason, message.into())), ..Self::default() }
     }
 
+    fn stopping((message, timer): (String, Option<Timestamp>)) -> Self {
+        Self { timer, ..Self::report(reasons::STOPPING, message) }
+    }
+
     pub(crate) fn with(self, step: DataStep) -> Self {
         Self { step: Some(step), ..self }
     }
@@ -130,14 +128,14 @@ pub(crate) struct Rules<'a> {
 }
 
 impl Rules<'_> {
-    fn serving(self) -> Recovery {
+    fn serving(self) -> Restore {
         let Self { observed, record, target, .. } = self;
         // A volume that is lost before the first start needs another restore.
         let is_lost = || !copies::are_here(observed) || observed.pods.iter().any(script::found_no_data);
         if record.phase == DataPhase::Starting
             && ((observed.ready() > 0 && record.copied_at.is_none()) || is_lost())
         {
-            return Recovery::record(record.serving());
+            return Restore::record(record.serving());
         }
         // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.
         let is_futile = target.is_some() && observed.status.version.is_none() && observed.ready() == 0;
@@ -149,7 +147,7 @@ impl Rules<'_> {
             && !is_futile
             && !observed.restore.jobs_are_forbidden;
         let stop = || {
-            Recovery::record(DataRecord {
+            Restore::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },
                 snapshot: target.map(str::to_owned),
                 final_snapshot: saves.then(|| self.new_name()),
@@ -165,22 +163,22 @@ impl Rules<'_> {
                         .filter(|_| !saves)
                 };
                 self.unless_checked(snapshot)
-                    .or_else(|| Some(Recovery { job: self.finished_check(snapshot), ..unsaved()? }))
+                    .or_else(|| Some(Restore { job: self.finished_check(snapshot), ..unsaved()? }))
                     .unwrap_or_else(stop)
             }
             None if saves && hibernation::is_desired(observed) => stop(),
-            None => Recovery::default(),
+            None => Restore::default(),
         }
     }
 
-    fn stopping(self) -> Recovery {
+    fn stopping(self) -> Restore {
         let Self { observed, record, .. } = self;
         let restores = record.snapshot.is_some();
         if !restores && !hibernation::is_desired(observed) {
-            return Recovery::record(record.serving());
+            return Restore::record(record.serving());
         }
         let go_on =
-            |phase, final_snapshot| Recovery::record(DataRecord { phase, final_snapshot, ..record.clone() });
+            |phase, final_snapshot| Restore::record(DataRecord { phase, final_snapshot, ..record.clone() });
         let Some(name) = &record.final_snapshot else { return go_on(DataPhase::Stopped, None) };
         let snapshot = observed.restore.snapshots.get(name);
         if snapshot.is_some() && !observed.pods.is_empty() {
@@ -188,14 +186,14 @@ impl Rules<'_> {
             return go_on(DataPhase::Stopping, Some(self.new_name()));
         }
         if let Some(waiting) = unless_gone(observed.now, observed.control_plane.as_ref(), &observed.pods) {
-            return waiting;
+            return Restore::stopping(waiting);
         }
         let later = |from: Timestamp, time| from.checked_add(time).ok().filter(|at| *at > observed.now);
         let timeout = if restores { RETRY } else { FINAL_TIMEOUT };
         let deadline = record.since.and_then(|since| later(since, timeout));
-        let wait = |message: String, timer| Recovery {
+        let wait = |message: String, timer| Restore {
             timer,
-            ..Recovery::report(reasons::TAKING_FINAL_SNAPSHOT, message)
+            ..Restore::report(reasons::TAKING_FINAL_SNAPSHOT, message)
         };
         let taking = wait(format!("the data is being saved as Snapshot {name}"), None);
         match snapshot.map(|it| (it, it.failure())) {
@@ -217,7 +215,7 @@ impl Rules<'_> {
                         taking.with(DataStep::TakeFinal(name.clone()))
                     }
                     Some(None) => go_on(DataPhase::Stopping, Some(self.new_name())),
-                    again => Recovery { timer: again.flatten(), ..unsaved },
+                    again => Restore { timer: again.flatten(), ..unsaved },
                 }
             }
             // The second test ends the attempts if the Snapshot cannot even be created.
@@ -238,20 +236,20 @@ impl Rules<'_> {
         }
     }
 
-    fn stopped(self) -> Recovery {
+    fn stopped(self) -> Restore {
         let Self { observed, record, target, .. } = self;
         let is_outdated =
             record.final_snapshot.is_some() && !observed.pods.is_empty() && copies::are_here(observed);
         match target {
-            _ if is_outdated => Recovery::record(record.serving()),
+            _ if is_outdated => Restore::record(record.serving()),
             Some(snapshot) => self.before_replacing(snapshot),
             None if hibernation::is_desired(observed) => self.unless_down().unwrap_or_default(),
             // Only the record shows whose they are, until they have been taken back.
             None if claims::with_data(observed).any(|it| !it.deleting && is_restored(observed, it)) => {
-                Recovery::default()
+                Restore::default()
             }
             // A cluster that returns to its volumes has no status, so only the Snapshot tells which version wrote them.
-            None => Recovery::record(DataRecord {
+            None => Restore::record(DataRecord {
                 moved_with: record.last_move(&observed.metadata).map(str::to_owned),
                 ..record.serving()
             }),
@@ -259,7 +257,7 @@ impl Rules<'_> {
     }
 
     /// What to wait for while the pods must not stop without a final Snapshot (H-91).
-    fn unless_given_up(self, reason: Reason, why: &str) -> Option<Recovery> {
+    fn unless_given_up(self, reason: Reason, why: &str) -> Option<Restore> {
         let deleted = deleted::needed(self.observed)?;
         let place = if self.observed.metadata.root_owner.is_some() { " in the hosting cluster" } else { "" };
         let message = format!(
@@ -272,7 +270,7 @@ impl Rules<'_> {
             .in_use
             .iter()
             .map(|(_, pod)| AwaitedDeletion { name: pod.name.clone(), uid: pod.uid.clone() });
-        Some(Recovery { in_the_way: pods.collect(), ..Recovery::report(reason, message) })
+        Some(Restore { in_the_way: pods.collect(), ..Restore::report(reason, message) })
     }
 
     /// The Job that has checked a Snapshot. It stays until the record says so, or the check would run again.
@@ -282,23 +280,16 @@ impl Rules<'_> {
     }
 
     /// What to wait for while a pod exists or may be created.
-    pub(crate) fn unless_down(self) -> Option<Recovery> {
+    pub(crate) fn unless_down(self) -> Option<Restore> {
         let observed = self.observed;
         unless_gone(observed.now, observed.control_plane.as_ref(), &observed.pods)
             .or_else(|| unless_gone(observed.now, observed.etcd.as_ref(), &observed.etcd_pods))
+            .map(Restore::stopping)
     }
 
     fn has_quorum_since(self, time: Timestamp) -> bool {
-        if !self.desired.runs_etcd() {
-            return true;
-        }
-        let members = self.observed.etcd_record().unwrap_or_default().members;
-        let ready = self.observed.etcd_pods.iter().filter(|pod| {
-            pod.fact.ready_since.is_some_and(|since| since <= time)
-                && !pod.deleting
-                && members.iter().any(|it| it.name == pod.name)
-        });
-        ready.count() >= quorum(members.len()).max(1)
+        !self.desired.runs_etcd()
+            || EtcdReadiness::of(self.observed, self.observed.etcd_record().as_ref()).has_quorum_since(time)
     }
 
     /// A name that no Snapshot has had, because each is recorded first, which changes the version of the record.
@@ -306,23 +297,4 @@ impl Rules<'_> {
         let unique = digest(&json!(self.observed.data_map().map(|map| [&map.uid, &map.version])));
         format!("{}-final-{}", short(&self.observed.metadata.name, 48), &unique[..8])
     }
-}
-
-/// No pod is deleted by force, because it may still run on a node that does not answer.
-pub fn unless_gone(
-    now: Timestamp,
-    set: Option<&Object<StatefulSetFact>>,
-    pods: &[Object<PodFact>],
-) -> Option<Recovery> {
-    let message = if let Some(pod) = pods.first() {
-        let node = pod.fact.ending.as_ref().filter(|(_, by)| *by <= now).map(|(node, _)| {
-            format!("; if node {node} is unreachable, start it again, or power it off and delete the Node")
-        });
-        format!("waiting for pod {} to end{}", pod.name, node.unwrap_or_default())
-    } else {
-        let set = set.filter(|set| !set.fact.recorded && (set.fact.replicas > 0 || !set.fact.current))?;
-        format!("waiting for StatefulSet {} to scale down", set.name)
-    };
-    let timer = pods.first().and_then(|pod| Some(pod.fact.ending.as_ref()?.1)).filter(|by| *by > now);
-    Some(Recovery { timer, ..Recovery::report(reasons::STOPPING, message) })
 }

@@ -1,8 +1,14 @@
-//! The writes of restores, final Snapshots and new CAs.
+//! The writes of restores and final Snapshots.
 
+use crate::preflight::permits::Disruption;
+use crate::proposal;
+use crate::proposal::Progress;
+use crate::proposal::Proposal;
+use crate::proposal::Step;
+use crate::proposal::Writes;
+use crate::restore::phases::Restore;
 use std::time::Duration;
 
-use api::reasons::cluster::events as event;
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Guard, Requeue};
@@ -11,35 +17,55 @@ use serde_json::json;
 use super::phases::DataStep;
 use super::{moving, new_volume, request};
 use crate::action::Action;
-use crate::decide::Step;
 use crate::etcd::membership::Membership;
 use crate::observed::Observed;
 use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::observed::labels::Component;
 use crate::observed::members_record::{MembersRecord, Phase};
 use crate::ownership::owners;
-use crate::plan::{ClusterPlan, annotate, annotate_cluster};
+use crate::plan::{ClusterPlan, annotate_cluster};
 use crate::preflight::disrupt;
 use crate::preflight::permits::Permit;
-use crate::quorum_recovery;
 use crate::resources::inventory::{self, Kind};
-use crate::resources::template::TRUSTED_CAS;
 use crate::resources::{self, etcd};
 use crate::situation::Situation;
 use crate::storage::claims;
 
 const BLOCKED: &str = "a move would lose data; see the condition ReadyToMove of the control plane";
 
-/// Each step is decided again on live reads, because most rest on the absence of pods or PVCs.
-pub(crate) fn step(
+/// The Cluster of Cluster API is paused, although the cache does not show that yet.
+pub(crate) fn refuse_while_paused<'a>(situation: &Situation<'_>) -> Proposal<'a> {
+    let step = situation
+        .observed
+        .restore
+        .is_paused
+        .then(|| Step::refuse(cluster_api::reason::PAUSED, "its Cluster is paused"));
+    Proposal { step, ..Proposal::default() }
+}
+
+pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {
+    let Restore { step, progress, in_the_way, .. } = &situation.restore;
+    Proposal {
+        step: step.as_ref().map(|step| {
+            Step::offline(format!("{step:?}"), |plan, permit| write(plan, situation, step, permit))
+        }),
+        disruption: (*step == Some(DataStep::DeleteClaims)).then_some(Disruption::DiscardData),
+        progress: (progress.as_ref()).map(|(reason, message)| Progress {
+            in_the_way: in_the_way.clone(),
+            ..Progress::new(reason.name, message)
+        }),
+        ..Proposal::default()
+    }
+    .again_at(situation.observed, situation.restore.timer)
+}
+
+fn write(
     plan: &mut ClusterPlan,
-    situation @ Situation { observed, desired, .. }: &Situation<'_>,
+    Situation { observed, desired, .. }: &Situation<'_>,
     step: &DataStep,
     permit: Option<Permit>,
 ) {
     let (metadata, record) = (&observed.metadata, observed.data_record());
-    plan.disruptive = true;
-    plan.effects.push(Effect::AddFinalizer);
     match step {
         DataStep::Record(next) => {
             plan.effects.extend(change(observed, next));
@@ -66,7 +92,7 @@ pub(crate) fn step(
             let Some(permit) = permit else { return };
             let released = claims::with_data(observed)
                 .filter(|claim| !claim.deleting && record.is_some_and(|it| it.released.contains(&claim.uid)));
-            plan.effects.extend(released.map(|it| disrupt::delete_claim(permit, observed, it)));
+            plan.effects.extend(released.filter_map(|it| disrupt::delete_claim(permit, observed, it)));
         }
         DataStep::RestoreKeys(snapshot) => {
             plan.effects.push(Effect::Act(Action::RestoreKeys(snapshot.clone())));
@@ -87,16 +113,6 @@ pub(crate) fn step(
                 claims::replaced_by_restore(observed, desired).filter(|claim| !metadata.has_labelled(claim));
             plan.effects.extend(filled.map(|claim| resources::plan::label(observed, claim)));
             plan.effects.extend(change(observed, next));
-        }
-        DataStep::Quorum(step) => quorum_recovery::plan::step(plan, situation, step, permit),
-        DataStep::GenerateCas => plan.effects.push(Effect::Act(Action::ReplaceCas)),
-        DataStep::TrustCas(digest) => {
-            for set in observed.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(digest)) {
-                let what = Kind::StatefulSet.id(&metadata.namespace, &set.name);
-                plan.effects.push(annotate(what, &set.uid, &json!({TRUSTED_CAS: digest})));
-            }
-            let message = "the cluster has new CAs; wake it, and replace its workers or join them again";
-            plan.events.push(Event::normal(event::CAS_REPLACED, message));
         }
     }
 }
@@ -127,47 +143,48 @@ pub(crate) fn first_record(observed: &Observed) -> Option<Effect<Action>> {
     Some(Effect::apply(map))
 }
 
-/// What goes along with other steps, so that a Job which is refused does not end the maintenance of the cluster.
-pub(crate) fn accompany(
-    plan: &mut ClusterPlan,
-    Situation { observed, recovery, .. }: &Situation<'_>,
-    step: &Step,
-) {
-    if !observed.former.is_empty()
-        || !observed.foreign.is_empty()
-        || observed.restore.is_paused
-        || matches!(step, Step::Recover(_) | Step::TakeBack | Step::StartEmpty)
-    {
-        return;
+/// The Jobs and the record go along with other steps, so that a Job which is refused does not end the maintenance of the
+/// cluster. A restore that `is_suspended` has no Job.
+pub(crate) fn upkeep<'a>(
+    Situation { observed, restore, .. }: &Situation<'_>,
+    is_suspended: bool,
+) -> Proposal<'a> {
+    if !observed.former.is_empty() || !observed.foreign.is_empty() || observed.restore.is_paused {
+        return Proposal::default();
     }
+    let keeps_records = |step: &proposal::Kind, _| *step != proposal::Kind::Records;
     let Some(record) = observed.data_record() else {
         // Until then the record may still come back with the other objects (H-75).
-        plan.independent.extend(first_record(observed).filter(|_| owners::quiet_at(observed).is_none()));
-        return;
+        let first = first_record(observed).filter(|_| owners::quiet_at(observed).is_none());
+        return Proposal::default().along(keeps_records, Writes::independent(first));
     };
-    plan.independent.extend(change(observed, record));
+    let (jobs, needed) = (&observed.restore.jobs, restore.job.as_ref().filter(|_| !is_suspended));
+    let others = jobs.iter().filter(|job| needed.is_none_or(|it| it.name != job.name));
+    let removals = others.map(|job| Action::RemoveJob(job.name.clone(), job.uid.clone()));
+    let missing =
+        needed.filter(|it| jobs.iter().all(|job| job.name != it.name)).cloned().map(Action::StartJob);
+    let mut of_jobs = Writes::independent(
+        change(observed, record).into_iter().chain(removals.chain(missing).map(Effect::Act)),
+    );
     if observed.restore.jobs_are_forbidden {
         // Roles in a hosting cluster are not watched.
-        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
+        of_jobs.requeue = Requeue::In(Duration::from_secs(30));
     }
-    let jobs = &observed.restore.jobs;
-    let others = jobs.iter().filter(|job| recovery.job.as_ref().is_none_or(|it| it.name != job.name));
-    plan.independent
-        .extend(others.map(|job| Effect::Act(Action::RemoveJob(job.name.clone(), job.uid.clone()))));
-    let missing = recovery.job.clone().filter(|it| jobs.iter().all(|job| job.name != it.name));
-    plan.independent.extend(missing.map(|job| Effect::Act(Action::StartJob(job))));
-    if record.copied_at.is_some()
-        && !request::keeps_down(observed)
-        && observed.ready() > 0
-        && !plan.disruptive
-    {
-        plan.independent.push(Effect::Act(Action::SeparateCopy));
-        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(2)));
+    Proposal::default()
+        .along(keeps_records, of_jobs)
+        .along(|_, is_disruptive| !is_disruptive, aftercare(observed, record))
+}
+
+/// What a restore leaves to do in the workload cluster, which may not answer at once.
+fn aftercare(observed: &Observed, record: &DataRecord) -> Writes {
+    let mut writes = Writes::default();
+    if record.copied_at.is_some() && !request::keeps_down(observed) && observed.ready() > 0 {
+        writes.independent.push(Effect::Act(Action::SeparateCopy));
+        writes.requeue = Requeue::In(Duration::from_secs(2));
     }
-    if record.has_old_tokens && record.phase == DataPhase::Serving && observed.ready() > 0 && !plan.disruptive
-    {
-        plan.independent.push(Effect::Act(Action::RevokeOldTokens));
-        // The workload cluster may not answer.
-        plan.requeue = plan.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
+    if record.has_old_tokens && record.phase == DataPhase::Serving && observed.ready() > 0 {
+        writes.independent.push(Effect::Act(Action::RevokeOldTokens));
+        writes.requeue = writes.requeue.or_sooner(Requeue::In(Duration::from_secs(30)));
     }
+    writes
 }

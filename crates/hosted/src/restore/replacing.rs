@@ -9,7 +9,7 @@ use serde_json::json;
 use snapshot_jobs::{Outcome, job_name};
 
 use super::new_volume::{self, CREATED_FOR};
-use super::phases::{DataStep, DesiredJob, RETRY, Recovery, Rules};
+use super::phases::{DataStep, DesiredJob, RETRY, Restore, Rules};
 use super::request;
 use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::observed::facts::{Object, PvcFact};
@@ -18,7 +18,7 @@ use crate::storage::{claims, copies};
 
 impl Rules<'_> {
     /// What is still to do before a Snapshot is known to be usable.
-    pub(crate) fn unless_checked(self, snapshot: &str) -> Option<Recovery> {
+    pub(crate) fn unless_checked(self, snapshot: &str) -> Option<Restore> {
         let Self { observed, desired, record, .. } = self;
         let Some(stored) = observed.stored(snapshot) else {
             let why = match observed.restore.snapshots.get(snapshot).map(api::Snapshot::failure) {
@@ -30,7 +30,7 @@ impl Rules<'_> {
                     "does not exist in this namespace; correct the name, or apply its manifest from the bucket"
                 }
             };
-            return Some(Recovery::report(
+            return Some(Restore::report(
                 reasons::WAITING_FOR_SNAPSHOT,
                 format!("Snapshot {snapshot} {why}"),
             ));
@@ -50,13 +50,13 @@ impl Rules<'_> {
     }
 
     /// The last steps that a user can cancel.
-    pub(crate) fn before_replacing(self, snapshot: &str) -> Recovery {
+    pub(crate) fn before_replacing(self, snapshot: &str) -> Restore {
         let Self { observed, desired, record, .. } = self;
         if let Some(waiting) = self.unless_checked(snapshot) {
             return waiting;
         }
         if record.snapshot.is_none() {
-            return Recovery::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
+            return Restore::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
         }
         let (expendable, others): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| copies::is_expendable(observed, claim));
@@ -64,7 +64,7 @@ impl Rules<'_> {
         waiting.unwrap_or_else(|| self.commit(snapshot, &expendable))
     }
 
-    fn commit(self, snapshot: &str, released: &[&Object<PvcFact>]) -> Recovery {
+    fn commit(self, snapshot: &str, released: &[&Object<PvcFact>]) -> Restore {
         let mut record = self.record.clone();
         (record.phase, record.snapshot) = (DataPhase::Replacing, Some(snapshot.to_owned()));
         record.released.extend(released.iter().map(|claim| claim.uid.clone()));
@@ -77,15 +77,15 @@ impl Rules<'_> {
                 record.id.clone_from(&stored.data_id);
             }
         }
-        Recovery::record(record)
+        Restore::record(record)
     }
 
-    pub(crate) fn replacing(self) -> Recovery {
+    pub(crate) fn replacing(self) -> Restore {
         let Self { observed, desired, record, target } = self;
         let Some(snapshot) = target else {
             let message =
                 format!("ConfigMap {} names no Snapshot; restore one again", desired.names.data_record());
-            return Recovery::report(reasons::RESTORE_FAILED, message);
+            return Restore::report(reasons::RESTORE_FAILED, message);
         };
         if let Some(waiting) = self.unless_checked(snapshot).or_else(|| self.unless_down()) {
             return waiting;
@@ -99,7 +99,7 @@ impl Rules<'_> {
         }
         if let Some(claim) = old.iter().filter(|claim| is_released(claim)).min_by_key(|claim| claim.deleting)
         {
-            let waiting = Recovery::report(
+            let waiting = Restore::report(
                 reasons::DELETING_VOLUMES,
                 format!("waiting for PVC {} to be deleted", claim.name),
             );
@@ -109,7 +109,7 @@ impl Rules<'_> {
             return waiting;
         }
         let filling =
-            Recovery::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
+            Restore::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
         if !request::missing_keys(observed, desired).is_empty() || keys::lacks_restored_keys(observed) {
             return filling.with(DataStep::RestoreKeys(snapshot.to_owned()));
         }
@@ -133,7 +133,7 @@ impl Rules<'_> {
         })
     }
 
-    fn unless_deleted_by_user(self, claims: &[&Object<PvcFact>]) -> Option<Recovery> {
+    fn unless_deleted_by_user(self, claims: &[&Object<PvcFact>]) -> Option<Restore> {
         claims.first()?;
         let why = if copies::are_in_bucket(self.observed) {
             "PVCs from before this restore still exist, and cannot be reused; to continue,".to_owned()
@@ -152,25 +152,21 @@ impl Rules<'_> {
         let timer = self.observed.now.checked_add(RETRY).ok();
         let in_the_way =
             claims.iter().map(|it| AwaitedDeletion { name: it.name.clone(), uid: it.uid.clone() }).collect();
-        Some(Recovery {
-            in_the_way,
-            timer,
-            ..Recovery::report(reasons::WAITING_FOR_VOLUME_DELETION, message)
-        })
+        Some(Restore { in_the_way, timer, ..Restore::report(reasons::WAITING_FOR_VOLUME_DELETION, message) })
     }
 
     /// What to wait for until a Job has succeeded. One that has failed stays for a while, so that users see why.
-    fn unless_done(self, snapshot: &str, reason: Reason, inputs: &str) -> Option<Recovery> {
+    fn unless_done(self, snapshot: &str, reason: Reason, inputs: &str) -> Option<Restore> {
         let fills = reason == reasons::FILLING_VOLUME;
         let suffix = format!("{}-{}", if fills { "restore" } else { "check" }, &inputs[..8]);
         let name = job_name(&self.desired.names.control_plane(), &suffix);
-        let running = |what: &str| Recovery::report(reason, format!("Snapshot {snapshot}: {what}"));
+        let running = |what: &str| Restore::report(reason, format!("Snapshot {snapshot}: {what}"));
         let job = self.observed.restore.jobs.iter().find(|job| job.name == name);
         let state = match job.map(|job| (&job.outcome, job.failed_since)) {
             None => running(&format!("Job {name} is being created")),
             Some((Outcome::Done(_), _)) => return None,
             Some((Outcome::Running { message, requeue }, _)) => {
-                Recovery { timer: *requeue, ..running(message) }
+                Restore { timer: *requeue, ..running(message) }
             }
             Some((Outcome::Failed(failure), since)) => {
                 let failed = self.failure(snapshot, &failure.to_string());
@@ -178,13 +174,13 @@ impl Rules<'_> {
                 if again <= Some(self.observed.now) {
                     return Some(failed);
                 }
-                Recovery { timer: again, ..failed }
+                Restore { timer: again, ..failed }
             }
         };
-        Some(Recovery { job: Some(DesiredJob { name, snapshot: snapshot.to_owned(), fills }), ..state })
+        Some(Restore { job: Some(DesiredJob { name, snapshot: snapshot.to_owned(), fills }), ..state })
     }
 
-    fn failure(self, snapshot: &str, why: &str) -> Recovery {
+    fn failure(self, snapshot: &str, why: &str) -> Restore {
         let reason = if self.record.phase == DataPhase::Replacing {
             reasons::RESTORE_FAILED
         } else {
@@ -192,9 +188,6 @@ impl Rules<'_> {
         };
         // The Secrets of a Snapshot are not watched.
         let timer = self.observed.now.checked_add(RETRY / 4).ok();
-        Recovery {
-            timer,
-            ..Recovery::report(reason, format!("Snapshot {snapshot} cannot be restored: {why}"))
-        }
+        Restore { timer, ..Restore::report(reason, format!("Snapshot {snapshot} cannot be restored: {why}")) }
     }
 }

@@ -1,5 +1,8 @@
-//! What the conditions say about restores, moves and new CAs.
+//! What the conditions say about restores and moves.
 
+use crate::observed::facts::pod_problem;
+use crate::proposal::Progress;
+use crate::status::Report;
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::{
     available, certificates_available, control_plane_functional as functional, etcd_healthy, ready_to_move,
@@ -9,38 +12,47 @@ use api::restore::RestoreStatus;
 use reconcile::Condition;
 
 use super::{moving, request};
-use crate::certificates::new_cas;
 use crate::hibernation;
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;
-use crate::observed::facts::pod_problem;
 use crate::situation::Situation;
 
-/// Adds to the other conditions, and returns `status.restore`.
-pub(crate) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) -> Option<RestoreStatus> {
-    let Situation { observed, desired, certificates, .. } = situation;
+/// What the conditions say in place of a hibernation, while a restore keeps the cluster down.
+pub(crate) fn downtime(situation: &Situation<'_>, progress: Option<&Progress>) -> Option<String> {
+    keeps_down(situation.observed)
+        .then(|| restoring(situation, progress, &mut RestoreStatus::default()))?
+        .map(|it| it.message)
+}
+
+fn keeps_down(observed: &Observed) -> bool {
+    request::keeps_down(observed) && !hibernation::is_desired(observed)
+}
+
+/// `progress` is that of the operation which works on the volumes.
+pub(crate) fn add(
+    Report { status, conditions }: &mut Report,
+    situation: &Situation<'_>,
+    progress: Option<&Progress>,
+) {
+    let observed = situation.observed;
     let mut offered = RestoreStatus::default();
-    let restoring = restoring(situation, &mut offered);
-    let status = restoring.as_ref().map(|_| RestoreStatus {
-        observed_generation: observed.generation,
-        awaited_deletions: situation.recovery.in_the_way.clone(),
-        // The last valid spec may name another Snapshot than the user means.
-        ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
+    let restoring = restoring(situation, progress, &mut offered);
+    status.restore = restoring.as_ref().map(|_| {
+        Box::new(RestoreStatus {
+            observed_generation: observed.generation,
+            awaited_deletions: progress.map_or_default(|it| it.in_the_way.clone()),
+            // The last valid spec may name another Snapshot than the user means.
+            ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
+        })
     });
-    let cause =
-        restoring.as_ref().filter(|_| request::keeps_down(observed) && !hibernation::is_desired(observed));
+    let is_cause = restoring.is_some() && keeps_down(observed);
     for condition in conditions.iter_mut() {
         if is_being_separated(observed) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
             *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
         }
         let is_lost =
             [reconciled::DATA_MISSING, etcd_healthy::QUORUM_LOST].iter().any(|it| condition.reason == *it);
-        if let Some(cause) = cause.filter(|_| condition.reason == functional::HIBERNATED) {
-            functional::RESTORING.name.clone_into(&mut condition.reason);
-            if [available::TYPE, functional::TYPE].contains(&condition.type_) {
-                condition.message.clone_from(&cause.message);
-            }
-        } else if cause.is_some() && condition.reason == certificates_available::CREATING {
+        if is_cause && condition.reason == certificates_available::CREATING {
             "the CAs come with the restore".clone_into(&mut condition.message);
         } else if let Some(newest) = observed.restore.newest.as_ref().filter(|_| is_lost) {
             let how = match request::database(observed) {
@@ -57,16 +69,11 @@ pub(crate) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
             } else {
                 format!("{snapshot}; {cause}")
             };
-        } else if condition.type_ == certificates_available::TYPE
-            && let Some(offer) = new_cas::offer(observed, desired, certificates)
-        {
-            let separator = if condition.message.is_empty() { "" } else { "; " };
-            condition.message = format!("{}{separator}{offer}", condition.message);
         }
     }
-    conditions
-        .extend([restoring, movable(situation), observed.restore.backup_ready.clone()].into_iter().flatten());
-    status
+    conditions.extend(
+        [restoring, movable(observed, progress), observed.restore.backup_ready.clone()].into_iter().flatten(),
+    );
 }
 
 const SEPARATING: &str = "removing the original's Nodes, tokens and personal access from the copy";
@@ -76,8 +83,12 @@ fn is_being_separated(observed: &Observed) -> bool {
 }
 
 /// `offered` gets the confirmations that the message offers.
-fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<Condition> {
-    let Situation { observed, recovery, .. } = situation;
+fn restoring(
+    situation: &Situation<'_>,
+    progress: Option<&Progress>,
+    offered: &mut RestoreStatus,
+) -> Option<Condition> {
+    let observed = situation.observed;
     let (phase, asked) = (observed.data_phase(), observed.spec.snapshot_to_restore());
     let restored = observed.data_record().and_then(|record| record.restored.as_deref());
     let moved_with =
@@ -92,8 +103,8 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
     } else {
         ""
     };
-    let condition = |status: bool, reason, message: String| {
-        Some(Condition::new(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
+    let condition = |status: bool, reason: &str, message: String| {
+        Some(Condition::copied(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
     };
     let mut how = |snapshot| {
         let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
@@ -111,19 +122,24 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
         )
     };
     if let (Some(snapshot), Err(why)) = (asked, request::database(observed)) {
-        return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
+        return condition(
+            false,
+            reasons::REFUSED.name,
+            format!("Snapshot {snapshot} cannot be restored: {why}"),
+        );
     }
     let target = request::target(observed);
     let progress = match (target, phase) {
-        (Some(_), _) | (_, DataPhase::Replacing) => recovery
-            .progress
-            .clone()
-            .or_else(|| Some((reasons::CHECKING, format!("Snapshot {} is about to be restored", target?)))),
-        (None, _) if is_being_separated(observed) => Some((reasons::STARTING, SEPARATING.to_owned())),
+        (Some(_), _) | (_, DataPhase::Replacing) => {
+            progress.map(|it| (it.name, it.message.clone())).or_else(|| {
+                Some((reasons::CHECKING.name, format!("Snapshot {} is about to be restored", target?)))
+            })
+        }
+        (None, _) if is_being_separated(observed) => Some((reasons::STARTING.name, SEPARATING.to_owned())),
         (None, DataPhase::Starting) if !hibernation::is_desired(observed) => {
             let problem = pod_problem(&observed.etcd_pods).or_else(|| pod_problem(&observed.pods));
             Some((
-                reasons::STARTING,
+                reasons::STARTING.name,
                 problem.unwrap_or_else(|| "the pods start with the restored data".to_owned()),
             ))
         }
@@ -134,7 +150,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
         if let Some(other) = asked.filter(|_| asked != target && asked != restored) {
             message = format!("{message}; to restore Snapshot {other} instead, {}", how(other));
         }
-        let waits = [reasons::REFUSED, reasons::WAITING_FOR_SNAPSHOT].contains(&reason)
+        let waits = [reasons::REFUSED.name, reasons::WAITING_FOR_SNAPSHOT.name].contains(&reason)
             && phase != DataPhase::Replacing;
         return condition(!waits, reason, message);
     }
@@ -169,7 +185,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut RestoreStatus) -> Option<C
         };
         (reasons::CONFIRMATION_NEEDED, format!("Snapshot {snapshot} {risk}; to confirm, {}", how(snapshot)))
     };
-    condition(false, reason, message)
+    condition(false, reason.name, message)
 }
 
 fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
@@ -181,7 +197,7 @@ fn other_endpoint(situation: &Situation<'_>, snapshot: &str) -> Option<String> {
     (*then != now).then(|| format!("its workers and kubeconfigs use {then}, but the API is at {now}; "))
 }
 
-fn movable(Situation { observed, recovery, .. }: &Situation<'_>) -> Option<Condition> {
+fn movable(observed: &Observed, progress: Option<&Progress>) -> Option<Condition> {
     observed.restore.unmovable.as_ref()?;
     let Some((reason, message)) = moving::blocker(observed, observed.data_record()?) else {
         let message = format!(
@@ -190,6 +206,11 @@ fn movable(Situation { observed, recovery, .. }: &Situation<'_>) -> Option<Condi
         );
         return Some(Condition::new(ready_to_move::TYPE, true, ready_to_move::READY_TO_MOVE, message));
     };
-    let progress = recovery.progress.clone().filter(|_| reason == ready_to_move::TAKING_FINAL_SNAPSHOT);
-    Some(Condition::new(ready_to_move::TYPE, false, reason, progress.map_or(message, |(_, text)| text)))
+    let progress = progress.filter(|_| reason == ready_to_move::TAKING_FINAL_SNAPSHOT);
+    Some(Condition::new(
+        ready_to_move::TYPE,
+        false,
+        reason,
+        progress.map_or(message, |it| it.message.clone()),
+    ))
 }

@@ -1,5 +1,6 @@
 //! Whether a new pod template is the reason why its pods do not start, so that the former one would cure that (H-25).
 
+use api::quantity::is_less;
 use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
 use serde_json::{Map, Value};
@@ -9,7 +10,6 @@ use crate::observed::facts::{Object, PodFact, list};
 use crate::observed::quota::Shortage;
 use crate::preflight::permits::StatefulSetRole;
 use crate::resources::{owner_check, script};
-use api::quantity::is_less;
 
 /// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
 pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);

@@ -1,7 +1,6 @@
 //! When pods get a new template and restart: upgrades, surges and rollbacks.
 
 pub mod config_repair;
-mod decide;
 mod failure;
 pub mod image_check;
 pub mod images;

@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::image_check::State;
 use super::missing;
-use crate::decide;
 use crate::desired::accepted;
 use crate::desired::observe::trial;
 use crate::observe::Reader;
@@ -54,7 +53,7 @@ impl Reader<'_> {
         refused.retain(|known| known.still_counts(observed));
         observed.refused_successors = refused;
         if self.reconcile.reads == Reads::Live
-            && let Some(pod) = decide::successor(observed)
+            && let Some(pod) = crate::reconcile::successor(observed)
             && let Some(object) = pod.object(observed)
             && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&object).await
         {

@@ -1,41 +1,44 @@
 //! The Snapshots before what cannot be taken back: an upgrade, a deletion, and giving up data.
 
+use crate::proposal::Proposal;
+use crate::proposal::Writes;
+use crate::snapshot_gate::HeldUpgrade;
 use api::Snapshot;
 use api::backup::SKIPPED_SNAPSHOT;
 use api::reasons::cluster::deleting;
 use api::reasons::cluster::events::DELETED_WITHOUT_SNAPSHOT;
 use api::snapshot::KEEP;
 use kube::ResourceExt as _;
+use reconcile::Requeue;
 use reconcile::{Condition, Effect, Event, ObjectId, Plan};
 use serde_json::json;
 
 use crate::action::Action;
-use crate::decide::Step;
 use crate::observed::Observed;
 use crate::plan::{ClusterPlan, annotate, annotate_cluster};
-use crate::quorum_recovery::stored::Stage;
 use crate::situation::Situation;
 use crate::{restore, snapshot_gate, status};
 
 /// The request goes along with other steps, so that a store which is broken ends no maintenance.
-pub(crate) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    let observed = situation.observed;
-    if let Some(held) = situation.held_upgrade.as_ref().filter(|_| !matches!(step, Step::Refuse(..))) {
-        held.wait.add_to(plan, observed.now);
-    }
-    if let Some(value) = snapshot_gate::used_skip(observed).filter(|_| !plan.disruptive) {
-        plan.independent.push(annotate_cluster(observed, &json!({SKIPPED_SNAPSHOT: value})));
-    }
-    if matches!(step, Step::StartEmpty) {
-        // This step is taken only once, so it must not succeed without them.
-        plan.effects.splice(..0, keep_all(observed));
-    } else if observed.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting) {
-        plan.independent.extend(keep_all(observed));
-    }
+pub(crate) fn propose<'a>(Situation { observed, held_upgrade, .. }: &Situation<'_>) -> Proposal<'a> {
+    let waiting = held_upgrade.as_ref().map_or_default(|HeldUpgrade { reason, wait, .. }| {
+        let requeue =
+            wait.again.map_or_default(|at| Requeue::In(at.duration_since(observed.now).unsigned_abs()));
+        let request = Writes::independent(wait.request.clone().map(Effect::create));
+        Proposal::wait(reason.name, &wait.message)
+            .along(|step, is_disruptive| !step.is_refusal() && !is_disruptive, request)
+            .along(|step, _| !step.is_refusal(), Writes { requeue, ..Writes::default() })
+    });
+    let skipped =
+        super::used_skip(observed).map(|it| annotate_cluster(observed, &json!({SKIPPED_SNAPSHOT: it})));
+    let kept = observed.gives_up_members().then(|| keep_all(observed)).into_iter().flatten();
+    waiting
+        .along(|_, is_disruptive| !is_disruptive, Writes::independent(skipped))
+        .along(|_, _| true, Writes::independent(kept))
 }
 
 /// Any Snapshot may have writes that the cluster gives up, because none tells its revision (H-164).
-fn keep_all(observed: &Observed) -> impl Iterator<Item = Effect<Action>> {
+pub(crate) fn keep_all(observed: &Observed) -> impl Iterator<Item = Effect<Action>> {
     let may_expire = |it: &&Snapshot| {
         it.trigger().is_some() && it.failure().is_none() && !it.annotations().contains_key(KEEP)
     };

@@ -5,7 +5,7 @@ use reconcile::Effect;
 use super::start_without_upgrade;
 use crate::observed::Observed;
 use crate::observed::facts::PvcFact;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::world::{effects, named, serving, with_spec};
 
 fn deleted() -> Observed {

@@ -1,47 +1,57 @@
 //! The conditions.
 
-use api::reasons::cluster::{
-    available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
-    control_plane_functional as functional, control_plane_scaling as scaling,
-    control_plane_up_to_date as up_to_date, kubeconfig_secret_available as kubeconfig, reconciled,
-};
+use crate::observed::facts::pod_problem;
+use crate::proposal::Decision;
+use crate::proposal::Kind;
+use crate::proposal::Step;
 use std::cmp::Ordering;
 
 use api::reasons::cluster::{
-    components_healthy, deleting, endpoint_reachable, etcd_healthy, hosting_cluster_reachable as reachable,
-    secrets_encrypted,
+    available, certificates_available as certificates, components_healthy, config_applied,
+    control_plane_exposed as exposed, control_plane_functional as functional,
+    control_plane_scaling as scaling, control_plane_up_to_date as up_to_date, deleting, endpoint_reachable,
+    etcd_healthy, hosting_cluster_reachable as reachable, kubeconfig_secret_available as kubeconfig,
+    reconciled, secrets_encrypted,
 };
 use cluster_api::{Reason, ValidationError};
 use reconcile::{Condition, ConditionStatus};
-use workload::keys::KubeconfigState;
 
-use super::grace_period;
 use crate::certificates::of_go;
-use crate::decide::Step;
+use crate::certificates::status::{certificates, kubeconfig};
 use crate::desired::{accepted, preview, validation};
-use crate::endpoint::exposure::{Exposure, chosen_agent_port};
 use crate::endpoint::facts::routes::RouteBlocker;
-use crate::endpoint::{published, routing};
-use crate::health::dynamic_config;
+use crate::endpoint::routing;
+use crate::endpoint::status::exposed;
+use crate::health::status::config_applied;
 use crate::hosting_cluster::facts::Hosting;
 use crate::nodes::dead;
-use crate::observed::facts::pod_problem;
 use crate::observed::storage::ChosenClaim;
 use crate::observed::{FollowedSpec, Observed, count};
 use crate::preflight::mode::{self, Cause, Mode};
-use crate::preflight::permits::{Blocker, Disruption, Urgency};
 use crate::resources::script;
-use crate::rollout::image_check::{self, State};
-use crate::rollout::restart::{Restart, Rollout};
-use crate::rollout::{self, rollback};
+use crate::rollout::image_check;
+use crate::rollout::status::up_to_date;
 use crate::situation::Situation;
-use crate::storage::{data_volume, database_in_pod, self_growth, volumes};
-use crate::takeover::conversion;
+use crate::storage::{database_in_pod, self_growth, volumes};
 use crate::{etcd, hibernation};
 
 /// The conditions of a cluster with a valid spec.
-pub(crate) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
-    let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.observed));
+pub(crate) fn of(
+    situation: &Situation<'_>,
+    decision: &Decision<'_>,
+    downtime: Option<&str>,
+) -> Vec<Condition> {
+    let step = &decision.step;
+    // A cluster without pods has the same conditions whatever keeps it down, but for their reason.
+    let with_cause =
+        |condition: Condition| match downtime.filter(|_| condition.reason == functional::HIBERNATED) {
+            Some(why) if condition.type_ == functional::TYPE => {
+                Condition::new(functional::TYPE, false, functional::RESTORING, why)
+            }
+            Some(_) => Condition { reason: functional::RESTORING.name.to_owned(), ..condition },
+            None => condition,
+        };
+    let functional = kept_asleep(situation).unwrap_or_else(|| with_cause(functional(situation.observed)));
     let etcd = situation.membership.as_ref().map(|membership| etcd::status::healthy(situation, membership));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
     let loss = situation.loss.map(|loss| {
@@ -59,11 +69,11 @@ pub(crate) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     conditions.push(certificates(situation));
     conditions.extend(config_applied(situation));
     conditions.push(scaling(situation));
-    conditions.push(up_to_date(situation));
-    conditions.extend(etcd);
+    conditions.push(with_cause(up_to_date(situation, decision)));
+    conditions.extend(etcd.map(with_cause));
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
     // A restore needs a valid spec, and `Available` reports the loss anyway.
-    let is_first = situation.observed.followed.is_current() && !matches!(step, Step::Refuse(..));
+    let is_first = situation.observed.followed.is_current() && !step.kind.is_refusal();
     conditions.push(loss.filter(|_| is_first).unwrap_or_else(|| reconciled(situation, step)));
     conditions.extend(hosting(situation.observed));
     conditions
@@ -191,97 +201,6 @@ fn functional(observed: &Observed) -> Condition {
     Condition::new(functional::TYPE, false, functional::NO_READY_REPLICAS, message)
 }
 
-fn kubeconfig(situation: &Situation<'_>) -> Condition {
-    let name = situation.desired.names.secret("kubeconfig");
-    if situation.kubeconfig == Some(KubeconfigState::NotOurs) {
-        let message =
-            format!("somebody else has created Secret {name}, so it is left alone; delete or rename it");
-        return Condition::new(kubeconfig::TYPE, false, kubeconfig::NOT_OURS, message);
-    }
-    if situation.observed.secret(&name).is_some() {
-        return Condition::new(kubeconfig::TYPE, true, kubeconfig::CREATED, "");
-    }
-    let message = "the kubeconfig Secret is created when the first replica is Ready";
-    Condition::new(kubeconfig::TYPE, false, kubeconfig::NO_READY_REPLICAS, message)
-}
-
-fn exposed(situation: &Situation<'_>) -> Condition {
-    match &situation.exposure {
-        Exposure::Waiting(reason, message) => Condition::new(exposed::TYPE, false, *reason, message.clone()),
-        Exposure::Known(endpoint) => {
-            let (observed, spec) = (situation.observed, situation.desired.spec);
-            // Condition `Reconciled` tells of routes that are not in use yet.
-            let in_use = observed.routes.next.is_none();
-            if let Some((reason, message)) = routing::problem(observed).filter(|_| in_use) {
-                return Condition::new(exposed::TYPE, false, reason, message);
-            }
-            if let Some(node) = situation.published().and_then(|it| published::dead_node(observed, it)) {
-                let message = format!(
-                    "the API address is that of node {node}, which is down; start the node again, or rejoin \
-                     the workers once the address has moved to another node"
-                );
-                return Condition::new(exposed::TYPE, false, exposed::NODE_NOT_READY, message);
-            }
-            let reason = match (&spec.ingress, &spec.gateway) {
-                (Some(_), _) => exposed::INGRESS_HOST,
-                (_, Some(_)) => exposed::GATEWAY_HOST,
-                _ if spec.is_internal() => exposed::IN_CLUSTER_SERVICE,
-                _ => exposed::CLUSTER_WITH_EXTERNAL_ADDRESS,
-            };
-            let address = endpoint.host_and_port();
-            let message = match routing::doubt(observed).filter(|_| in_use) {
-                None if situation.outgoing.is_some() => {
-                    format!("{address} is published as soon as a pod serves it")
-                }
-                None if spec.routing().is_some() => format!("reachable at {address}"),
-                None => format!("the address is {address}"),
-                Some(doubt) => format!("the address is {address}; {doubt}"),
-            };
-            Condition::new(exposed::TYPE, true, reason, message)
-        }
-    }
-}
-
-fn certificates(situation: &Situation<'_>) -> Condition {
-    let certificates = &situation.certificates;
-    if let Some(problem) = &certificates.problem {
-        return Condition::new(certificates::TYPE, false, problem.reason, problem.message.clone());
-    }
-    if certificates.digest.is_some() && certificates.missing.is_empty() {
-        let message = certificates.expiring.clone().unwrap_or_default();
-        return Condition::new(certificates::TYPE, true, certificates::CREATED, message);
-    }
-    Condition::new(certificates::TYPE, false, certificates::CREATING, "CAs are being generated")
-}
-
-fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
-    let observed = situation.observed;
-    if !k0s::dynamic_config_enabled(&situation.desired.flags) {
-        return None;
-    }
-    let (_, digest) = dynamic_config::in_force(observed, &situation.desired);
-    if let Some(failure) = observed.push_failure(&digest) {
-        let reason =
-            if failure.refused { config_applied::REJECTED } else { grace_period::of_config(observed, true) };
-        return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
-    }
-    let known = observed.known_config();
-    // A stored status may have no port, and an upgrade must not make its cluster look stalled.
-    let is_chosen = |port: i32| chosen_agent_port(observed, &situation.desired) == Some(port);
-    if known.as_ref().is_some_and(|known| known.digest == digest && known.agent_port.is_none_or(is_chosen)) {
-        return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
-    }
-    known?;
-    let why = observed.workload.as_ref().and_then(|workload| workload.why_not());
-    let message = why.unwrap_or("spec.k0sConfig is about to be applied");
-    Some(Condition::new(
-        config_applied::TYPE,
-        false,
-        grace_period::of_config(observed, why.is_some()),
-        message,
-    ))
-}
-
 fn scaling(situation: &Situation<'_>) -> Condition {
     let Some(set) = &situation.observed.control_plane else {
         return Condition::new(scaling::TYPE, false, scaling::NOT_FOUND, "");
@@ -300,118 +219,11 @@ fn scaling(situation: &Situation<'_>) -> Condition {
     }
 }
 
-fn up_to_date(situation: &Situation<'_>) -> Condition {
-    if let Some(message) = &situation.blocked {
-        return Condition::new(up_to_date::TYPE, false, up_to_date::UPGRADE_BLOCKED, message.clone());
-    }
-    if situation.keeps_pod {
-        let message = data_volume::pending(situation.observed);
-        return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
-    }
-    if let Some(check) = &situation.image_check
-        && let Some(message) = check.hold()
-    {
-        let reason = match check.state {
-            State::Failed(_) | State::TurnedAway(..) => up_to_date::ROLLOUT_STALLED,
-            _ => up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE,
-        };
-        return Condition::new(up_to_date::TYPE, false, reason, message);
-    }
-    let observed = situation.observed;
-    let [pods, etcd_pods] =
-        [&observed.pods, &observed.etcd_pods].map(|pods| observed.placement.reachable(pods));
-    if let Some(held) = &situation.held_upgrade {
-        // The upgrade waits for all members, so it would hide why one of them never gets Ready.
-        return match situation.etcd_rollout(&etcd_pods).as_ref().and_then(Rollout::stalled) {
-            Some(why) => Condition::new(
-                up_to_date::TYPE,
-                false,
-                up_to_date::ROLLOUT_STALLED,
-                format!("{why}; {}", held.wait.message),
-            ),
-            None => Condition::new(up_to_date::TYPE, false, held.reason, &held.wait.message),
-        };
-    }
-    if mode::is_down(observed) {
-        return Condition::new(up_to_date::TYPE, true, up_to_date::HIBERNATED, "");
-    }
-    let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
-    if let Some(message) =
-        rollouts.iter().flatten().rev().find_map(Rollout::stalled).or_else(|| rollback::problem(observed))
-    {
-        let message = message + &image_check::remedy(observed) + rollback::remedy(observed);
-        return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
-    }
-    if let Some(health::Halt::Regression(message)) = situation.halt() {
-        let message = message
-            + ". Do that soon, because an old pod that is evicted is recreated with the failing template";
-        return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
-    }
-    if let Some(Restart::OutsideWindow(opening)) =
-        rollouts.iter().flatten().map(Rollout::next).find(|next| *next != Restart::Nothing)
-    {
-        let message = format!("pods restart when spec.rollout.window opens, at {opening}");
-        return Condition::new(up_to_date::TYPE, false, up_to_date::OUTSIDE_WINDOW, message);
-    }
-    if let Some(message) = conversion::pending(situation.observed, &situation.desired, &situation.conversion)
-    {
-        return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
-    }
-    let desired = situation.desired.spec.effective_replicas();
-    let (updated, all) = (situation.updated_replicas(), count(observed.pods.len()));
-    let [_, etcd] = &rollouts;
-    let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
-    let held = match situation.permit(Disruption::Restart(situation.database(), Urgency::Repair)) {
-        Err(Blocker::PvcsDeleted(_)) => {
-            "; pods with the database are not restarted, because their PVCs have been deleted"
-        }
-        Err(Blocker::NodeDraining(_)) => {
-            "; the pod with the data is not restarted while its node is cordoned"
-        }
-        Err(_) => "; no pod is restarted until the problem in condition CertificatesAvailable is solved",
-        Ok(_) => "",
-    };
-    if let Some(growth) = situation.growths.first() {
-        return Condition::new(up_to_date::TYPE, false, up_to_date::VOLUMES_GROWING, growth.message() + held);
-    }
-    // During a surge, the second pod is the only one for a moment.
-    let surges = situation.replicas > desired;
-    let has_surplus = observed.pods.iter().any(|pod| pod.ordinal() >= Some(desired));
-    if updated == desired && all == desired && !etcd_is_outdated && !surges && !has_surplus {
-        let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
-        let message = announcement.map_or_default(|text| text + held);
-        return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
-    }
-    let has_second_pod =
-        observed.pods.iter().any(|pod| pod.ordinal() == Some(1) && pod.fact.ready_since.is_some());
-    let message = if surges && has_second_pod {
-        format!("a second pod serves until the only replica has restarted{held}")
-    } else if surges {
-        format!(
-            "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
-        )
-    } else if updated == desired && etcd_is_outdated {
-        format!(
-            "the pods of etcd {}{held}",
-            if held.is_empty() { "restart one at a time" } else { "are not up to date" }
-        )
-    } else {
-        format!("{} of {desired} replicas are up to date{held}", updated.min(desired))
-    };
-    let why = pod_problem(&situation.observed.pods).map_or_default(|why| format!("; {why}"));
-    Condition::new(
-        up_to_date::TYPE,
-        false,
-        up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE,
-        message + &why + &rollout::status::remark(situation),
-    )
-}
-
-fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
+fn reconciled(situation: &Situation<'_>, step: &Step<'_>) -> Condition {
     let Situation { observed, desired, .. } = situation;
     let failed = |reason, message: String| Condition::new(reconciled::TYPE, false, reason, message);
-    if let Step::Refuse(reason, message) = step {
-        return failed(*reason, message.clone());
+    if let Kind::Refusal(reason) = step.kind {
+        return failed(reason, step.message.clone());
     }
     if let FollowedSpec::LastValid { errors, .. } = &observed.followed {
         return invalid_spec(observed, errors);

@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use api::quantity::{differ, is_less};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -18,7 +19,6 @@ use super::volumes::{Size, sizes};
 use crate::desired::Desired;
 use crate::observed::facts::{Object, PvcFact, StatefulSetFact};
 use crate::observed::{Observed, RefusedExpansion, go_template};
-use api::quantity::{differ, is_less};
 
 /// How long the kubelet gets to grow a file system that is in use. Most storage drivers can, but the kubelet finds out
 /// only when it syncs the pod, at most a minute and a half later. Until then the PVC looks like one that needs a restart.

@@ -15,7 +15,8 @@ pub mod replacement;
 pub mod retention;
 pub mod self_growth;
 pub mod space;
+pub mod status;
 #[cfg(test)]
 mod tests;
-pub mod unbound;
+mod unbound;
 pub mod volumes;

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use api::defaults::FIXED_VOLUME_SIZE;
+use api::quantity::{bytes, canonical};
 use jiff::Timestamp;
 
 use super::volumes::{SIZE, Size, sizes};
@@ -16,7 +17,6 @@ use crate::observed::space::Usage;
 use crate::observed::storage::ChosenClaim;
 use crate::observed::{Observed, RefusedExpansion, go_template};
 use crate::preflight::permits::StatefulSetRole;
-use api::quantity::{bytes, canonical};
 
 /// Annotation of a Cluster: the size to which its volumes have grown.
 pub const GROWN_SIZE: &str = "k0smotron.io/grown-size";

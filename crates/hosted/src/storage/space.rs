@@ -1,6 +1,7 @@
 //! How large the database may get, and what follows when it nears that (H-100).
 
 use api::defaults::{Backend, MAX_VOLUME_SIZE};
+use api::quantity;
 use api::reasons::cluster::storage_available::{self, ALMOST_FULL, FULL};
 use cluster_api::{Reason, conditions};
 use jiff::{SignedDuration, Timestamp};
@@ -12,7 +13,6 @@ use crate::observed::data_record::DataPhase;
 use crate::observed::space::{Database, Usage};
 use crate::resources::etcd::minor;
 use crate::resources::etcd_quota;
-use api::quantity;
 
 /// Room for the write-ahead log of an etcd with its own defaults. It keeps six files of 64 MB.
 const LOG: u64 = 448 << 20;

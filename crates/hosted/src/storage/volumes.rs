@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use api::defaults::{Backend, VOLUME_SIZE};
+use api::quantity::{canonical, differ, is_less};
 use cluster_api::ValidationError;
 use cluster_api::tracking::is_tracking;
 use kube::ResourceExt as _;
@@ -24,7 +25,6 @@ use crate::preflight::permits::StatefulSetRole;
 use crate::resources::inventory::Part;
 use crate::resources::template::Template;
 use crate::resources::{control_plane, etcd, nats};
-use api::quantity::{canonical, differ, is_less};
 
 /// Where a claim template has its size.
 pub(crate) const SIZE: &str = "/spec/resources/requests/storage";

@@ -216,7 +216,7 @@ pub(crate) fn prepare(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 }
 
 /// Removes what a conversion has left, and warns of what needs one.
-pub(crate) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
+pub(crate) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     let observed = situation.observed;
     if observed.metadata.go.is_none() {
         return;

@@ -7,7 +7,7 @@ use workload::{PushFailure, Reach};
 use super::settled::{ETCD, condition, later, settled};
 use crate::action::Action;
 use crate::observed::{MissingPods, Observed, WorkloadFacts};
-use crate::plan::plan;
+use crate::reconcile::plan;
 
 fn warnings(observed: &Observed) -> Vec<String> {
     plan(observed).events.into_iter().filter(|it| it.warning).map(|it| it.reason).collect()

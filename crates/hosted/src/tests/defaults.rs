@@ -12,7 +12,7 @@ use crate::observed::Observed;
 use crate::observed::facts::{NodeFact, Object, PvcFact};
 use crate::observed::placement::{Host, LocalData};
 use crate::observed::served::START_EMPTY;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::snapshot_gate;
 use crate::storage::data_volume::fill_in;
 use crate::storage::database_in_pod;

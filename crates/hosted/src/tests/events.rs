@@ -7,7 +7,8 @@ use workload::Reach;
 use super::settled::{condition, settled, three_members};
 use super::world::effects;
 use crate::observed::Observed;
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 
 const SQLITE_ON_A_PVC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {spec: {accessModes: [ReadWriteOnce]}}}";
 const ETCD: &str = "version: v1.36.3+k0s.2\nreplicas: 3";

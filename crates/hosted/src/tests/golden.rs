@@ -3,7 +3,7 @@
 
 use super::world::{as_json, exposed, with_keys, with_spec};
 use crate::observed::facts::{NodeFact, Object};
-use crate::plan::plan;
+use crate::reconcile::plan;
 
 fn check(name: &str, spec: &str) {
     let mut observed = exposed(with_keys(with_spec(spec)));

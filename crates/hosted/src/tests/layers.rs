@@ -1,80 +1,105 @@
-//! Imports between the layers point one way.
+//! Imports point one way, between layers and between operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use testbed::layers::{self, Layers};
+use testbed::layers::{Layers, Modules};
 
 const LAYERS: Layers = Layers {
-    root: "crate::cluster::",
-    modules: &[
-        &["model"],
-        &["objects"],
-        &["rules"],
-        &["situation", "decide", "plan", "status"],
-        &["clients"],
+    names: &[
+        &["observed", "facts"],
+        &["resources"],
+        &[],
+        &["action", "situation", "blockers", "disrupt", "proposal", "plan", "status", "reconcile", "inquiry"],
+        &["clients", "client"],
         &["observe", "act"],
+        &["controller"],
     ],
+    rules: 2,
     pure: 4,
 };
 
-/// The text of each module in a layer, by its path below `cluster`.
-fn modules() -> BTreeMap<String, String> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/cluster");
-    layers::modules(&root, &["tests", "mod.rs"]).unwrap()
+/// An operation imports only from those before it. All other folders serve every operation.
+const OPERATIONS: [&str; 19] = [
+    "hosting_cluster",
+    "endpoint",
+    "storage",
+    "hibernation",
+    "certificates",
+    "nodes",
+    "takeover",
+    "rollout",
+    "ownership",
+    "etcd",
+    "restore",
+    "ca_replacement",
+    "snapshot_gate",
+    "quorum_recovery",
+    "health",
+    "encryption",
+    "data_loss",
+    "deletion",
+    "join_token_request",
+];
+const SHARED: [&str; 6] = ["observed", "desired", "resources", "preflight", "status", "clients"];
+
+fn modules() -> Modules {
+    Modules::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &["lib.rs"]).unwrap()
 }
 
-/// The paths that a module imports, with slashes and without braces.
-fn imports(module: &str, text: &str) -> Vec<String> {
-    let parent = module.rsplit_once('/').map_or("", |(parent, _)| parent);
-    let text = text.replace("\npub use ", "\nuse ");
-    let trees = text.split("\nuse ").skip(1).map(|rest| rest.split(';').next().unwrap());
-    let mut list = trees.collect::<Vec<_>>().join(",").replace([' ', '\n'], "");
-    while let Some(open) = list.rfind('{') {
-        let (start, close) =
-            (list[..open].rfind([',', '{']).map_or(0, |at| at + 1), open + list[open..].find('}').unwrap());
-        let paths: Vec<_> =
-            list[open + 1..close].split(',').map(|leaf| [&list[start..open], leaf].concat()).collect();
-        list.replace_range(start..=close, &paths.join(","));
-    }
-    let absolute = |path: &str| match (path.strip_prefix("crate::cluster::"), path.strip_prefix("super")) {
-        (Some(rest), _) => rest.to_owned(),
-        (_, Some(rest)) => format!("{parent}{rest}"),
-        _ => format!("{module}/{path}"),
-    };
-    list.split(',').map(|path| absolute(path).replace("::", "/")).collect()
+fn folder(module: &str) -> &str {
+    module.split('/').next().unwrap()
 }
 
 #[test]
 fn no_layer_imports_from_a_higher_one_and_the_lower_ones_are_pure() {
-    for (module, text) in modules() {
-        assert_eq!(LAYERS.violations(&module, &text), [""; 0], "{module}");
+    let modules = modules();
+    // A controller of its own, in few files.
+    let of_cluster = modules.code.keys().filter(|it| folder(it) != "join_token_request");
+    let found: BTreeMap<_, _> =
+        of_cluster.map(|it| (it, LAYERS.violations(&modules, it))).filter(|(_, all)| !all.is_empty()).collect();
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn imports_between_operations_have_no_cycle() {
+    let (modules, mut backwards) = (modules(), Vec::new());
+    let place = |module: &str| OPERATIONS.iter().position(|it| *it == folder(module));
+    for module in modules.code.keys() {
+        let Some(own) = place(module) else {
+            assert!(!module.contains('/') || SHARED.contains(&folder(module)), "add {module} to the operations");
+            continue;
+        };
+        backwards.extend(modules.imports(module).into_iter().filter(|it| place(it) > Some(own)).map(|it| (module, it)));
     }
+    assert!(backwards.is_empty(), "{backwards:#?}");
 }
 
 #[test]
 fn no_import_cycle_among_the_rules_has_more_than_five_modules() {
-    let mut rules = modules();
-    rules.retain(|module, _| module.starts_with("rules/"));
-    let module_of = |path: String| rules.keys().rfind(|module| Path::new(&path).starts_with(module));
-    let mut reached: BTreeMap<_, BTreeSet<_>> = rules
-        .iter()
-        .map(|(module, text)| (module, imports(module, text).into_iter().filter_map(module_of).collect()))
-        .collect();
-    for between in rules.keys() {
+    let modules = modules();
+    let is_rule = |module: &String| LAYERS.layer(module) == LAYERS.rules;
+    let rules: Vec<_> = modules.code.keys().filter(|it| is_rule(it)).collect();
+    let mut reached: BTreeMap<_, BTreeSet<_>> =
+        rules.iter().map(|it| (*it, modules.imports(it).into_iter().filter(is_rule).collect())).collect();
+    for between in rules {
         let further = reached[between].clone();
-        reached.values_mut().filter(|all| all.contains(between)).for_each(|all| all.extend(&further));
+        reached.values_mut().filter(|all| all.contains(between)).for_each(|all| all.extend(further.clone()));
     }
     for (module, all) in &reached {
-        let cycle: Vec<_> = all.iter().filter(|other| reached[*other].contains(module)).collect();
+        let cycle: Vec<_> = all.iter().filter(|other| reached[other].contains(*module)).collect();
         assert!(cycle.len() <= 5, "{cycle:#?}");
     }
 }
 
 #[test]
-fn each_form_of_an_import_is_read() {
-    let text = "\nuse super::{b, c::{self, D}};\nuse crate::cluster::rules::e;\npub use f::G;";
-    assert_eq!(imports("rules/a", text), ["rules/b", "rules/c/self", "rules/c/D", "rules/e", "rules/a/f/G"]);
+fn no_read_calls_a_decision() {
+    let modules = modules();
+    for module in modules.code.keys().filter(|it| it.split('/').any(|part| part == "observe")) {
+        let mut decisions = modules.imports(module);
+        decisions.retain(|it| ["situation", "proposal", "reconcile"].contains(&&**it) || it.contains("plan"));
+        assert_eq!(decisions, [""; 0], "{module}");
+    }
 }
 
 /// Effects are plain data, so one could also be spelled out without a permit.
@@ -87,7 +112,7 @@ fn h103_one_module_ends_pods() {
         "{\"replicas\":",
         "apply(volumes::stateful_set",
     ];
-    let mut all = modules();
+    let mut all = modules().code;
     all.retain(|module, text| LAYERS.is_pure(module) && words.iter().any(|it| text.contains(it)));
-    assert_eq!(all.keys().collect::<Vec<_>>(), ["plan/disrupt"]);
+    assert_eq!(all.keys().collect::<Vec<_>>(), ["preflight/disrupt"]);
 }

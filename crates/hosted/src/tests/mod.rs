@@ -11,8 +11,10 @@ mod simulation;
 mod stored_formats;
 pub mod world;
 
+use crate::observed;
+
 /// Lets tests state a problem as users read it.
-impl<Text: AsRef<str>> From<Text> for crate::observed::facts::PodProblem {
+impl<Text: AsRef<str>> From<Text> for observed::facts::PodProblem {
     fn from(text: Text) -> Self {
         let text = text.as_ref();
         let code = text.split_once("(exit code ").and_then(|(_, rest)| rest.split_once(')'));

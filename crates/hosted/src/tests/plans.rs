@@ -7,7 +7,7 @@ use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{after, created, effects, exposed, with_keys, with_spec};
 use crate::certificates::tests::kept_cas;
 use crate::observed::{ForeignObject, Request};
-use crate::plan::plan;
+use crate::reconcile::plan;
 
 /// Nothing else can be built before the Service has an address.
 #[test]

@@ -8,7 +8,8 @@ use crate::desired::{Desired, Running};
 use crate::etcd::facts::{Member, MemberList};
 use crate::observed::facts::{Object, StatefulSetFact};
 use crate::observed::{FollowedSpec, Observed};
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::resources::config::dynamic_part;
 use crate::resources::template::RENDERED;
 

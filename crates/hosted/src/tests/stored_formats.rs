@@ -13,8 +13,8 @@ use crate::desired::accepted;
 use crate::hosting_cluster::handover;
 use crate::observed::facts::{Object, SecretFact, StatefulSetFact, config_secret};
 use crate::observed::members_record::MembersRecord;
-use crate::plan::plan;
-use crate::quorum_recovery::stored::Stage;
+use crate::observed::survivor::Stage;
+use crate::reconcile::plan;
 use crate::resources::script::restarts_itself;
 
 /// Other values would restart all pods. The image is a default of the CRD, so it is in stored specs.

@@ -24,7 +24,8 @@ use crate::observed::facts::{
 };
 use crate::observed::labels::{self, CLUSTER_UID, ClusterMetadata};
 use crate::observed::names::Names;
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::resources::nats;
 
 /// The time in tests.

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 use reconcile::{ConditionStatus, Effect};
 
 use crate::observed::Observed;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, condition, settled};
 use crate::tests::world::{after, effects, exposed, kind, running, serving, with_keys, with_spec};
 

@@ -9,7 +9,7 @@ use crate::certificates::kept_cas::{due, is_reused};
 use crate::observed::Observed;
 use crate::observed::facts::{Object, SecretFact};
 use crate::observed::served::SERVED_AS;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::nats;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{effects, exposed, named, with_keys, with_spec};

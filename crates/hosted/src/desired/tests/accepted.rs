@@ -9,7 +9,7 @@ use reconcile::ConditionStatus;
 use crate::desired::validation::errors;
 use crate::desired::{Desired, Running, accepted};
 use crate::observed::Observed;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{condition, settled};
 use crate::tests::world::{effects, follow, with_spec};
 

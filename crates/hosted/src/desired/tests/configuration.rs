@@ -10,8 +10,8 @@ use workload::{PushFailure, Reach};
 
 use crate::action::Action;
 use crate::health::dynamic_config::{Extent, extent};
-use crate::observed::{Observed, WorkloadFacts};
-use crate::plan::plan;
+use crate::observed::{Observed, WorkloadFacts, data_record};
+use crate::reconcile::plan;
 use crate::resources::template::NETWORK;
 use crate::tests;
 use crate::tests::settled::{SQLITE, condition, disposable, settled};
@@ -95,7 +95,7 @@ fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
             (observed.pushed, observed.status.dynamic_config) = (None, None);
         }
         if is_restored {
-            observed.metadata.annotations.insert(crate::observed::data_record::RESTORES.into(), "1".into());
+            observed.metadata.annotations.insert(data_record::RESTORES.into(), "1".into());
             next.digest = "restored".into();
         }
         assert_eq!(extent(&observed, &desired(&observed), &next), expected);

@@ -4,7 +4,7 @@ use hosted_storage::Credentials;
 use serde_json::{Value, json};
 
 use crate::desired::validation;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::{config, sample};
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{effects, follow, with_spec};

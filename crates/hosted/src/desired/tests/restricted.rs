@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::desired::{pod_security, validation};
 use crate::observed::Observed;
 use crate::observed::facts::{PvcFact, list};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::restricted::{self, POD_USER};
 use crate::rollout::missing::Missing;
 use crate::rollout::rollback;

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::desired::unpacked::{MISSING_IMAGE, UNPACKED_IMAGE};
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, condition, settled};
 use crate::tests::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
 

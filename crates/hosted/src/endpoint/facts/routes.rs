@@ -1,6 +1,5 @@
 //! What the caches keep of Ingresses and TLSRoutes.
 
-use crate::observed::facts::take;
 use api::HostedControlPlaneSpec;
 use api::reasons::cluster::reconciled;
 use cluster_api::{Reason, ValidationError};
@@ -12,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::attempt::Attempt;
-use crate::observed::facts::{Object, list};
+use crate::observed::facts::{Object, list, take};
 use crate::observed::names::Names;
 
 /// Users can edit routes, and each host name is compared with all others. Those in use come first.

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::observed;
 use crate::observed::facts::Object;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::world::{exposed, with_keys, with_spec};
 
 fn object(body: Value) -> DynamicObject {

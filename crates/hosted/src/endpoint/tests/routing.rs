@@ -13,7 +13,7 @@ use crate::endpoint::facts::routes::{self, RouteBlocker};
 use crate::endpoint::routing;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, SecretFact};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::world::{after, applied, effects, exposed, noon, running, serving, with_keys, with_spec};
 
 const INGRESS: &str =

@@ -8,7 +8,7 @@ use workload::Reach;
 use crate::etcd::defragment::start;
 use crate::observed::Observed;
 use crate::observed::space::Database;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, settled, three_members};
 use crate::tests::world::{effects, with_spec};
 

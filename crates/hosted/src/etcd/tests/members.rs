@@ -9,7 +9,8 @@ use crate::etcd::facts::{Member, MemberList};
 use crate::etcd::membership::Membership;
 use crate::observed::Observed;
 use crate::observed::members_record::MembersRecord;
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::tests::settled::{condition, settled, three_members};
 use crate::tests::world::{after, effects, exposed, running, with_keys, with_spec};
 

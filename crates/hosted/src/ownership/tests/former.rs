@@ -5,7 +5,7 @@ use reconcile::ConditionStatus;
 
 use crate::observed::Observed;
 use crate::ownership::former;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{condition, settled};
 use crate::tests::world::effects;
 

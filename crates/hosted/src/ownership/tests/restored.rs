@@ -10,7 +10,7 @@ use crate::hosting_cluster::root_owner::HOSTED_AS;
 use crate::observed::facts::Object;
 use crate::observed::labels::CLUSTER_UID;
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{applied, effects, exposed, running, with_spec};
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::desired::validation;
 use crate::endpoint::routing;
 use crate::observed::Observed;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::config::config;
 use crate::resources::{container, script};
 use crate::situation::Situation;

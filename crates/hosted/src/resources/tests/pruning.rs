@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 
 use crate::endpoint::exposure::FORMER_SERVICE;
 use crate::observed::facts::{Object, ServiceFact};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::storage::retention;
 use crate::tests::settled::{ETCD, settled};
 use crate::tests::world::{after, effects, running, serving, with_spec};

@@ -9,7 +9,7 @@ use super::world::{BACKUP, ON_CLAIM, World};
 use crate::desired::validation;
 use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::observed::labels::clean;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::config::dynamic_part;
 use crate::storage::retention;
 use crate::tests::settled::{ETCD, SQLITE, settled};

@@ -3,7 +3,7 @@
 use api::backup::REINITIALIZE;
 
 use super::world::{ON_CLAIM, World};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::ETCD;
 use crate::tests::world::effects;
 

@@ -7,7 +7,7 @@ use super::world::World;
 use crate::controller::stays_in_management_cluster;
 use crate::hosting_cluster::facts::{Hosting, Problem};
 use crate::observed::data_record::DataPhase;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::restore::request;
 use crate::tests::settled::ETCD;
 

@@ -7,7 +7,7 @@ use super::key_world::KeyWorld;
 use super::world::ON_CLAIM;
 use crate::observed::Observed;
 use crate::observed::facts::SecretFact;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, condition, last_valid, settled};
 use crate::tests::world::{after, effects, exposed, named, reconciled, with_keys, with_spec};
 

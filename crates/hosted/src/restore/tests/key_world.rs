@@ -13,8 +13,8 @@ use crate::action::Action;
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;
 use crate::observed::facts::{Object, PodFact, SecretFact};
-use crate::plan::plan;
 use crate::preflight::keys;
+use crate::reconcile::plan;
 use crate::resources::keyring::{KEYS, fingerprint};
 
 #[derive(Clone, Default)]

@@ -9,13 +9,13 @@ use snapshot_jobs::Outcome;
 
 use super::world::World;
 use crate::action::Action;
-use crate::certificates::new_cas;
+use crate::ca_replacement;
 use crate::desired::validation;
 use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::observed::facts::Object;
 use crate::observed::labels::CLUSTER_UID;
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::restore::facts::JobFact;
 use crate::restore::request;
 use crate::tests::world::{after, kind, named, with_keys};
@@ -153,8 +153,8 @@ impl World {
             Effect::Act(Action::ReplaceCas) => {
                 let desired = validation::desired(observed).unwrap();
                 let (name, mark) = (
-                    desired.certificate_secret(new_cas::outdated(observed, &desired)[0]),
-                    new_cas::confirmation(observed),
+                    desired.certificate_secret(ca_replacement::outdated(observed, &desired)[0]),
+                    ca_replacement::confirmation(observed),
                 );
                 let secret = observed.secrets.iter_mut().find(|it| it.name == name).unwrap();
                 secret.fact.certificate.clone_from(&mark);

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::observed::Observed;
 use crate::observed::facts::{BudgetFact, Object};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::template;
 use crate::tests;
 use crate::tests::settled::{ETCD, SQLITE, condition, disposable, settled, three_members};

@@ -1,7 +1,7 @@
 //! A corrected configuration reaches pods that are down (H-16).
 
 use crate::observed::Observed;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, settled};
 use crate::tests::world::{changed, effects, reconciled, running};
 

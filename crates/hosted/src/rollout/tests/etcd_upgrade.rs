@@ -2,7 +2,7 @@
 
 use crate::observed::Observed;
 use crate::observed::facts::Object;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
 

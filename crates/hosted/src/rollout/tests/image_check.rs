@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::desired::unpacked::UNPACKED_IMAGE;
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::storage::claims;
 use crate::tests::settled::{condition, later, settled};
 use crate::tests::world::{desired, effects, kind, named, reconciled, running, with_spec};

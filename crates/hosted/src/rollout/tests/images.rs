@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::observed::Observed;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{after, with_spec};
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::observed::facts::{PodFact, StatefulSetFact};
 use crate::observed::{self, MissingPods};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::rollout::missing;
 use crate::tests::settled::{ETCD, condition, settled, store_template};
 use crate::tests::world::{applied, changed};

@@ -3,10 +3,9 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use crate::decide;
 use crate::desired::preview;
 use crate::observed::quota::Shortage;
-use crate::plan::plan;
+use crate::reconcile::{self, plan};
 use crate::rollout::missing::{self, Missing};
 use crate::tests::settled::{ETCD, later, settled};
 use crate::tests::world::{changed, desired, effects, reconciled, with_spec};
@@ -106,7 +105,7 @@ fn h104_an_urgent_restart_is_tried_although_that_of_etcd_is_refused() {
     observed.metadata.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
     let mut observed = later(reconciled(observed), 350 * 86_400);
     for name in ["kmc-one-etcd-2", "kmc-one-0"] {
-        let pod = decide::successor(&observed).unwrap();
+        let pod = reconcile::successor(&observed).unwrap();
         assert_eq!(pod.name, name);
         observed.refused_successors.extend(pod.lasting_refusal(&observed, "violates PodSecurity"));
     }

@@ -4,7 +4,7 @@ use api::records::IMAGE;
 use serde_json::{Value, json};
 
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::rollout::images;
 use crate::tests::settled::{condition, settled, store_template};
 use crate::tests::world::{reconciled, with_spec};

@@ -2,7 +2,7 @@
 
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PodFact, StatefulSetFact};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::rollout::rollback;
 use crate::situation::Situation;
 use crate::tests::settled::{SQLITE, condition, later, settled};

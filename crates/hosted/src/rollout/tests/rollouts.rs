@@ -7,7 +7,7 @@ use reconcile::{Effect, Requeue};
 use workload::Reach;
 
 use crate::observed::{self, WorkloadFacts};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, SQLITE, condition, disposable, settled};
 use crate::tests::world::{after, effects};
 

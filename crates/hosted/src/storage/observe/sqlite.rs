@@ -2,6 +2,7 @@
 
 use std::pin::pin;
 
+use api::quantity;
 use futures::{AsyncBufReadExt as _, TryStreamExt as _};
 use kube::Client;
 
@@ -9,7 +10,6 @@ use crate::observe::Reader;
 use crate::observed::Observed;
 use crate::observed::space::Usage;
 use crate::storage::space;
-use api::quantity;
 
 impl Reader<'_> {
     pub(crate) async fn measure_sqlite(&self, observed: &mut Observed) -> anyhow::Result<()> {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::observed::Observed;
 use crate::observed::served::SERVED_AS;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{after, applied, effects, with_spec};
 

@@ -8,7 +8,7 @@ use crate::certificates::tests::kept_cas;
 use crate::deletion::{Deletion, deletion};
 use crate::desired::validation;
 use crate::observed::{Observed, RefusedExpansion};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::storage::growth;
 use crate::tests::settled::{condition, settled, three_members};
 use crate::tests::world::{after, effects, with_spec};

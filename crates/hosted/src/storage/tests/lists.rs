@@ -4,7 +4,7 @@ use hosted_storage::{Credentials, Source};
 
 use crate::observed::Observed;
 use crate::observed::facts::{Object, config_secret};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::template::RENDERED;
 use crate::resources::{config, control_plane};
 use crate::situation::Situation;

@@ -6,7 +6,7 @@ use api::records::{ALLOW_DOWNGRADE, DATA_MARK};
 
 use crate::observed::Observed;
 use crate::observed::facts::{ConfigMapFact, Object};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{
     applied, changed, effects, exposed, named, reconciled, running, with_keys, with_spec,

@@ -5,11 +5,10 @@ use hosted_storage::Source;
 use k8s_openapi::ByteString;
 use serde_json::json;
 
-use crate::decide::{Step, decide};
 use crate::desired::validation;
 use crate::observed::facts::{Object, PvcFact};
 use crate::observed::{Observed, RefusedExpansion};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::resources::config::{Credentials, config_secret};
 use crate::resources::nats;
 use crate::situation::Situation;
@@ -53,7 +52,7 @@ fn h35_a_stateful_set_is_replaced_only_when_both_its_volumes_have_grown() {
     for index in 0..2 {
         let claim = &mut observed.claims[index].fact;
         (claim.requested, claim.capacity) = ("2Gi".into(), "2Gi".into());
-        assert_eq!(matches!(decide(&Situation::of(&observed).unwrap()), Step::Replace(..)), index == 1);
+        assert_eq!(plan(&observed).step == "ReplaceStatefulSet", index == 1);
     }
 }
 

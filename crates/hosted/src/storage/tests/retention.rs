@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use crate::certificates::tests::kept_cas;
 use crate::observed::Observed;
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::tests::settled::settled;
 use crate::tests::world::{effects, with_spec};
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::observed::facts::PvcFact;
 use crate::observed::space::{Database, Usage};
 use crate::observed::{Observed, RefusedExpansion};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::restore::new_volume;
 use crate::storage::self_growth::{self, GROWN_SIZE};
 use crate::storage::space;

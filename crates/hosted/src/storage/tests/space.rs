@@ -7,7 +7,7 @@ use workload::Reach;
 
 use crate::observed::Observed;
 use crate::observed::space::Database;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::storage::space;
 use crate::tests::settled::{ETCD, condition, settled};
 use crate::tests::world::{changed, effects};

@@ -2,7 +2,7 @@
 
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PvcFact};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::restore::new_volume;
 use crate::rollout::missing;
 use crate::tests::settled::condition;

@@ -4,7 +4,8 @@ use reconcile::{ConditionStatus, Effect};
 use serde_json::Value;
 
 use crate::observed::Observed;
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::tests::settled::{condition, settled};
 use crate::tests::world::{effects, kind, with_spec};
 

@@ -5,7 +5,7 @@ use crate::hosting_cluster::root_owner::TAKE_OVER;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, StatefulSetFact};
 use crate::observed::labels::CLUSTER_UID;
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::takeover::recognition;
 use crate::tests::settled::{SQLITE, condition, settled};
 use crate::tests::world::{effects, serving, with_spec};

@@ -12,7 +12,7 @@ use crate::desired::followed;
 use crate::observed::facts::{Object, SecretFact};
 use crate::observed::labels::{self, CLUSTER_UID};
 use crate::observed::{self, Observed};
-use crate::plan::plan;
+use crate::reconcile::plan;
 use crate::takeover::recognition;
 use crate::tests::settled::{ETCD, SQLITE, condition, settled};
 use crate::tests::world::{self, applied, effects, running, with_spec};

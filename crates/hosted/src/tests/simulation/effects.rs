@@ -18,7 +18,8 @@ use super::bugs::Bug;
 use super::namesake;
 use super::world::World;
 use crate::action::Action;
-use crate::certificates::{kubeconfig_issued_for, new_cas};
+use crate::ca_replacement;
+use crate::certificates::kubeconfig_issued_for;
 use crate::desired::accepted;
 use crate::endpoint::exposure::kubeconfig_server;
 use crate::health::dynamic_config;
@@ -260,8 +261,8 @@ impl World {
             }
             // One at a time, as if the manager were killed after each.
             Action::ReplaceCas => {
-                let (desired, mark) = (situation().desired, new_cas::confirmation(observed).unwrap());
-                let name = desired.certificate_secret(new_cas::outdated(observed, &desired)[0]);
+                let (desired, mark) = (situation().desired, ca_replacement::confirmation(observed).unwrap());
+                let name = desired.certificate_secret(ca_replacement::outdated(observed, &desired)[0]);
                 let fact = namesake::ca_with(&mark, &observed.secret("one-ca").unwrap().fact);
                 self.put_secret(&name, fact).annotations.insert(REPLACE_CAS.to_owned(), mark);
             }

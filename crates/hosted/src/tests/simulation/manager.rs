@@ -17,12 +17,13 @@ use crate::observed::facts::{Object, StatefulSetFact};
 use crate::observed::placement::Host;
 use crate::observed::space::Space;
 use crate::observed::{MissingPods, Observed, RefusedSuccessor, WorkloadFacts, names};
-use crate::plan::{ClusterPlan, plan};
+use crate::plan::ClusterPlan;
+use crate::reconcile::plan;
 use crate::restore::request;
 use crate::rollout::missing;
 use crate::situation::Situation;
+use crate::snapshot_gate;
 use crate::storage::{data_volume, replacement};
-use crate::{decide, snapshot_gate};
 
 /// All that a killed manager forgets.
 #[derive(Clone, Default)]
@@ -178,7 +179,7 @@ impl World {
         }
         self.manager.refused_successors.retain(|it| it.still_counts(&observed));
         observed.refused_successors.clone_from(&self.manager.refused_successors);
-        let refused = is_live.then(|| decide::successor(&observed)).flatten().and_then(|pod| {
+        let refused = is_live.then(|| crate::reconcile::successor(&observed)).flatten().and_then(|pod| {
             pod.lasting_refusal(&observed, &self.refusal(memory(&pod.object(&observed)?.data["spec"]))?)
         });
         self.manager.refused_successors.extend(refused.clone());

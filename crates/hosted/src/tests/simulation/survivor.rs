@@ -11,10 +11,10 @@ use super::story::{Budget, Event, Shape, Story};
 use super::world::World;
 use crate::action::Action;
 use crate::etcd::facts::{Answer, Member};
+use crate::etcd::questions::{is_looked_for, lacks_record};
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;
 use crate::observed::facts::PodFact;
-use crate::quorum_recovery::survivor::{is_looked_for, lacks_record};
 use crate::tests::simulation;
 use crate::tests::world::{kind, named};
 

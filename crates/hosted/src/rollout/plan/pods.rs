@@ -1,5 +1,6 @@
 //! How many pods there should be, and which restart next.
 
+use crate::preflight::permits::Blocker;
 use jiff::SignedDuration;
 
 use crate::certificates::of_go::{self, Expiry};
@@ -15,7 +16,23 @@ use crate::situation::Situation;
 use crate::storage::growth::Stage;
 use crate::storage::{database_in_pod, deleted, self_growth};
 
+/// What is next for the pods of one StatefulSet.
+pub struct NextRestart {
+    pub restart: Restart,
+    pub urgency: Urgency,
+    /// What forbids even the repair of a pod.
+    pub forbidden_by: Option<Blocker>,
+}
+
+impl NextRestart {
+    pub const NONE: Self = Self { restart: Restart::Nothing, urgency: Urgency::Routine, forbidden_by: None };
+}
+
 impl Situation<'_> {
+    pub(crate) fn restart_in(&self, role: StatefulSetRole) -> &NextRestart {
+        if role == StatefulSetRole::Etcd { &self.etcd_restart } else { &self.restart }
+    }
+
     pub(crate) fn derive_replicas(&mut self) {
         let observed = self.observed;
         if self.mode != Mode::Running {
@@ -31,7 +48,7 @@ impl Situation<'_> {
     }
 
     /// The next restart in a StatefulSet. None is pending where not even a repair is permitted, so nothing waits for it.
-    pub(crate) fn next_restart(&self, set: StatefulSetRole) -> (Restart, Urgency) {
+    pub(crate) fn next_restart(&self, set: StatefulSetRole) -> NextRestart {
         let observed = self.observed;
         let mut pods = observed.placement.reachable(set.pods(observed));
         let (rollout, urgency) = if set == StatefulSetRole::Etcd {
@@ -43,17 +60,17 @@ impl Situation<'_> {
             (self.control_plane_rollout(&pods), self.urgency(set))
         };
         let next = rollout.as_ref().map_or(Restart::Nothing, Rollout::next);
-        match next {
+        let forbidden_by = self.permit(Disruption::Restart(set, Urgency::Repair)).err();
+        let (restart, urgency) = match next {
             Restart::Pod { repair: true, ref name, .. } if !deleted::ends_with(observed, name) => {
                 (next, Urgency::SafeRepair)
             }
-            _ if self.permit(Disruption::Restart(set, Urgency::Repair)).is_err() => {
-                (Restart::Nothing, urgency)
-            }
+            _ if forbidden_by.is_some() => (Restart::Nothing, urgency),
             Restart::Pod { repair: true, .. } => (next, Urgency::Repair),
             next if rollout.as_ref().is_some_and(Rollout::is_urgent) => (next, Urgency::Urgent),
             next => (next, urgency),
-        }
+        };
+        NextRestart { restart, urgency, forbidden_by }
     }
 
     /// Why outdated control plane pods stay, although the new ones are Ready (H-106).

@@ -3,17 +3,21 @@
 //! The confirmation depends on the CAs that the StatefulSet trusts, and each new Secret is marked with it. So the last
 //! write, which changes that trust, also ends the replacement.
 
+mod act;
+pub mod plan;
+pub mod status;
+
+use crate::observed::data_record::DataRecord;
 use api::backup::REPLACE_CAS;
 use api::hosted::CertificateType;
 
-use super::Certificates;
+use crate::certificates::{self, Certificates};
 use crate::desired::Desired;
+use crate::hibernation;
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;
 use crate::resources::template::{EACH_CA, TRUSTED_CAS};
-use crate::restore::phases::{DataStep, Recovery};
 use crate::storage::copies;
-use crate::{certificates, hibernation};
 
 /// The value of the annotation that replaces the present CAs.
 pub fn confirmation(observed: &Observed) -> Option<String> {
@@ -102,8 +106,20 @@ fn blocker(observed: &Observed, desired: &Desired<'_>, certificates: &Certificat
     (!unchanged.is_empty()).then(|| format!("put new keys into your own Secrets {}", unchanged.join(", ")))
 }
 
+/// What the replacement does next.
+#[derive(Debug)]
+pub enum CaStep {
+    /// Write this record of the data, which has no final Snapshot.
+    Record(Box<DataRecord>),
+    GenerateCas,
+    /// Record that pods trust the CAs with this digest.
+    TrustCas(String),
+    /// Wait until the cache shows the new CAs.
+    Wait,
+}
+
 /// The next step, if the CAs are being replaced.
-pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<Recovery> {
+pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certificates) -> Option<CaStep> {
     let is_asked = hibernation::is_desired(observed)
         && observed
             .metadata
@@ -117,14 +133,12 @@ pub fn next(observed: &Observed, desired: &Desired<'_>, certificates: &Certifica
     if let Some(record) =
         observed.data_record().filter(|it| it.phase == DataPhase::Stopped && copies::are_here(observed))
     {
-        return Some(Recovery::record(record.serving()));
+        return Some(CaStep::Record(Box::new(record.serving())));
     }
-    let step = if outdated(observed, desired).is_empty() {
-        certificates.digest.clone().map(DataStep::TrustCas)
-    } else {
-        Some(DataStep::GenerateCas)
-    };
-    Some(Recovery { step, ..Recovery::default() })
+    if !outdated(observed, desired).is_empty() {
+        return Some(CaStep::GenerateCas);
+    }
+    Some(certificates.digest.clone().map_or(CaStep::Wait, CaStep::TrustCas))
 }
 
 /// How to replace the CAs. A cluster without backups says so on request, so that a manager upgrade changes no status.

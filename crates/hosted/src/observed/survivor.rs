@@ -1,11 +1,11 @@
-//! What is known of an etcd without a quorum, and the record of its recovery.
+//! The record of an etcd that restarts from one surviving member, and what other operations ask about it.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::observed::Observed;
-use crate::observed::members_record::MembersRecord;
-use crate::observed::names::Names;
+use super::Observed;
+use super::members_record::MembersRecord;
+use super::names::Names;
 
 /// The field of `members.json` with the recovery, so that one write changes both it and the members.
 const FIELD: &str = "recovery";
@@ -71,7 +71,27 @@ impl Observed {
         serde_json::from_value(serde_json::from_str::<Value>(text).ok()?.get_mut(FIELD)?.take()).ok()
     }
 
-    /// Whether that recovery needs all pods to be gone.
+    /// Whether etcd restarts from one member, whose data may be older than what the others had.
+    pub(crate) fn restarts_from_survivor(&self) -> bool {
+        self.quorum_recovery().is_some()
+    }
+
+    /// Whether the writes that only the other members had are being given up.
+    pub(crate) fn gives_up_members(&self) -> bool {
+        self.quorum_recovery().is_some_and(|it| it.stage == Stage::Rewriting)
+    }
+
+    /// The pod that has become the only member, while the others may still start with their former data.
+    pub(crate) fn survivor(&self) -> Option<String> {
+        self.quorum_recovery().filter(|it| it.stage != Stage::Checking).map(|it| it.survivor)
+    }
+
+    /// The text of `members.json` for these members, which keeps a recovery that has begun.
+    pub(crate) fn members_text(&self, record: &MembersRecord) -> String {
+        self.quorum_recovery().map_or_else(|| record.text(), |it| it.text_with(record))
+    }
+
+    /// Whether a recovery needs all pods to be gone.
     pub(crate) fn stops_for_quorum(&self) -> bool {
         self.quorum_recovery().is_some_and(|it| it.stage != Stage::Starting)
     }

@@ -3,6 +3,7 @@
 //! The record of etcd's members stays as it is, and etcd is not asked. Both directions follow from the sizes of the
 //! StatefulSets, so a manager that has restarted goes on where it was.
 
+pub mod plan;
 use k0s::digest;
 use serde_json::json;
 

@@ -1,0 +1,51 @@
+//! The writes that replace the CAs.
+
+use crate::ca_replacement::CaStep;
+use crate::proposal::Proposal;
+use crate::proposal::Step;
+use crate::proposal::Writes;
+use crate::resources::template::TRUSTED_CAS;
+use api::reasons::cluster::events::CAS_REPLACED;
+use kube::ResourceExt as _;
+use reconcile::Effect;
+use reconcile::Event;
+use serde_json::json;
+
+use crate::action::Action;
+use crate::plan::annotate;
+use crate::resources::inventory::Kind;
+use crate::resources::template::EACH_CA;
+use crate::situation::Situation;
+
+/// The proposal, if the CAs are being replaced.
+pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Option<Proposal<'a>> {
+    let Situation { observed, desired, certificates, .. } = situation;
+    let step = super::next(observed, desired, certificates)?;
+    let (message, mut writes) = (format!("{step:?}"), Writes::default());
+    match step {
+        CaStep::Wait => return Some(Proposal::default()),
+        CaStep::Record(record) => writes.effects.extend(crate::restore::plan::change(observed, &record)),
+        CaStep::GenerateCas => writes.effects.push(Effect::Act(Action::ReplaceCas)),
+        CaStep::TrustCas(digest) => {
+            for set in observed.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(&digest)) {
+                let what = Kind::StatefulSet.id(&observed.metadata.namespace, &set.name);
+                writes.effects.push(annotate(what, &set.uid, &json!({TRUSTED_CAS: digest})));
+            }
+            let message = "the cluster has new CAs; wake it, and replace its workers or join them again";
+            writes.events.push(Event::normal(CAS_REPLACED, message));
+        }
+    }
+    Some(Proposal::step(Step::offline(message, |plan, _| writes.add_to(plan))))
+}
+
+/// Records each CA before the user replaces any.
+pub(crate) fn record_cas<'a>(
+    Situation { observed, desired, certificates, .. }: &Situation<'_>,
+) -> Proposal<'a> {
+    let due = observed.control_plane.as_ref().zip(super::digests_due(observed, desired, certificates));
+    due.map_or_default(|(set, digests)| {
+        let what = Kind::StatefulSet.id(&observed.metadata.namespace, &set.name);
+        let effects = vec![annotate(what, &set.uid, &json!({EACH_CA: digests}))];
+        Proposal::default().along(|_, _| true, Writes { effects, ..Writes::default() })
+    })
+}

@@ -1,4 +1,0 @@
-//! The templates and restarts that follow from an observation.
-
-mod pods;
-mod templates;
