@@ -72,6 +72,21 @@ pub async fn run(context: Context, options: Options) {
     reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
 }
 
+/// Makes the reads of a reconcile, until the observation has the spec to follow and all that depends on it.
+async fn complete(
+    hosted: &Hosted,
+    reconcile: &Reconcile<HostedCluster>,
+    mut observed: Observed,
+) -> anyhow::Result<Observed> {
+    let reader = observe::Reader { hosted, reconcile };
+    if let Some(mut inquiry) = reader.begin(&mut observed).await? {
+        while let Some(read) = inquiry.next(&mut observed) {
+            reader.read(read, &mut observed, &mut inquiry.choice).await?;
+        }
+    }
+    Ok(observed)
+}
+
 /// Whether an effect writes to the management cluster even if the pods run in a hosting cluster.
 pub(crate) fn stays_in_management_cluster(observed: &Observed, effect: &Effect<Action>) -> bool {
     match effect {
@@ -115,8 +130,7 @@ impl Controller for Clusters {
         };
         let is_remote_deletion = observed.deleting && hosted.remote.is_some();
         let observed =
-            match Box::pin(observe::observe(&hosted, &reconcile.in_cluster(&hosted.context), observed)).await
-            {
+            match Box::pin(complete(&hosted, &reconcile.in_cluster(&hosted.context), observed)).await {
                 // It must end even if the root owner, which the cache lacks, cannot be read (H-57).
                 Err(error) if is_remote_deletion && reconcile.reads == Reads::Cached => {
                     let hosting = Hosting::Unusable(Problem::Unreachable, reconcile::for_users(&error));

@@ -21,6 +21,7 @@ mod etcd;
 mod health;
 mod hibernation;
 mod hosting_cluster;
+mod inquiry;
 pub mod join_token_request;
 mod nodes;
 mod observe;

@@ -1,4 +1,4 @@
-//! Layer 6: every read of a reconcile.
+//! Every read of a reconcile.
 //!
 //! Nearly everything comes from the caches. Requests are made only for objects that the caches lack, for the size of the
 //! database, and, while something changes there, to etcd and to the workload cluster. The objects of a new cluster are not
@@ -17,9 +17,11 @@ use reconcile::{Cache, Entry, Key, Reads, Reconcile};
 use crate::clients::Memory;
 use crate::clients::hosted::Hosted;
 use crate::data_loss::loss::{self, Loss};
+use crate::desired::choice::Choice;
 use crate::desired::validation;
 use crate::endpoint::exposure;
 use crate::hosting_cluster::facts::{Hosting, Problem};
+use crate::inquiry::{Inquiry, Read};
 use crate::nodes::only_copy;
 use crate::observed::facts::{BudgetFact, Object};
 use crate::observed::labels::{CLUSTER_UID, ClusterMetadata, FINALIZER};
@@ -32,7 +34,6 @@ use crate::preflight::extent::Extent;
 use crate::resources::inventory;
 use crate::restore::request;
 use crate::rollout::images;
-use crate::snapshot_gate;
 use crate::storage::{claims, data_volume};
 use crate::takeover::recognition;
 
@@ -45,65 +46,94 @@ pub(crate) struct Reader<'a> {
     pub reconcile: &'a Reconcile<HostedCluster>,
 }
 
-/// Every read of a reconcile.
-pub(crate) async fn observe(
-    hosted: &Hosted,
-    reconcile: &Reconcile<HostedCluster>,
-    mut observed: Observed,
-) -> anyhow::Result<Observed> {
-    let reader = Reader { hosted, reconcile };
-    reader.read_objects(&mut observed).await?;
-    if hosted.remote.is_some() {
-        reader.read_hosting(&mut observed).await?;
-    }
-    data_volume::fill_in(&mut observed);
-    let takes_over = recognition::is_due(&observed);
-    if takes_over && !reader.read_for_take_over(&mut observed).await? {
-        return Ok(observed);
-    }
-    former::set_aside(&mut observed);
-    match Extent::of(&observed) {
-        Extent::Obstructed(_) => {}
-        Extent::Deletion => {
-            hosted.management.monitors.forget(&reconcile.key);
-            reader.read_before(&mut observed).await;
-            // A StatefulSet of somebody else must not be deleted.
-            observed.control_plane.take_if(|set| !observed.metadata.ownership(set).is_own());
-            observed.etcd.take_if(|set| !observed.metadata.ownership(set).is_own());
+impl Reader<'_> {
+    /// Reads what does not depend on the spec. Returns the inquiry for the rest, if the observation goes so far.
+    pub(crate) async fn begin(&self, observed: &mut Observed) -> anyhow::Result<Option<Inquiry>> {
+        self.read_objects(observed).await?;
+        if self.hosted.remote.is_some() {
+            self.read_hosting(observed).await?;
         }
-        Extent::WithoutRootOwner | Extent::FormerCluster => {
-            reader.read_restore(&mut observed).await?;
+        data_volume::fill_in(observed);
+        let takes_over = recognition::is_due(observed);
+        if takes_over && !self.read_for_take_over(observed).await? {
+            return Ok(None);
         }
-        Extent::TakeOver | Extent::Whole => {
-            reader.read_inputs(&mut observed).await?;
-            if !takes_over {
-                reader.read_what_runs(&mut observed).await?;
+        former::set_aside(observed);
+        match Extent::of(observed) {
+            Extent::Obstructed(_) => {}
+            Extent::Deletion => {
+                self.hosted.management.monitors.forget(&self.reconcile.key);
+                self.read_before(observed).await;
+                // A StatefulSet of somebody else must not be deleted.
+                observed.control_plane.take_if(|set| !observed.metadata.ownership(set).is_own());
+                observed.etcd.take_if(|set| !observed.metadata.ownership(set).is_own());
+            }
+            Extent::WithoutRootOwner | Extent::FormerCluster => self.read_restore(observed).await?,
+            Extent::TakeOver | Extent::Whole => {
+                self.read_replaced_sets(observed).await?;
+                if observed.sets().any(|set| set.fact.recorded) {
+                    self.read_by_go_labels(observed).await?;
+                }
+                images::fill_in(observed);
+                self.read_key_secret(observed).await?;
+                return Ok(Some(Inquiry::new(self.reconcile.reads == Reads::Live, takes_over)));
             }
         }
+        Ok(None)
     }
-    Ok(observed)
-}
 
-impl Reader<'_> {
-    /// The spec to follow, and what it refers to.
-    async fn read_inputs(&self, observed: &mut Observed) -> anyhow::Result<()> {
-        self.read_replaced_sets(observed).await?;
-        if observed.sets().any(|set| set.fact.recorded) {
-            self.read_by_go_labels(observed).await?;
+    /// Makes one read that an inquiry has named.
+    pub(crate) async fn read(
+        &self,
+        read: Read,
+        observed: &mut Observed,
+        choice: &mut Choice,
+    ) -> anyhow::Result<()> {
+        match read {
+            Read::Routes => {
+                self.read_routes(observed).await?;
+                self.check_prefix(observed);
+            }
+            Read::DataSource => {
+                let client = self.hosted.management.context.client();
+                observed.source =
+                    hosted_storage::read_source(client, &self.reconcile.key.namespace, &observed.spec)
+                        .await?;
+            }
+            Read::PlaceOfData => self.check_place(observed).await?,
+            Read::Namespace => self.read_namespace(observed).await?,
+            Read::Spec(need) => self.answer(need, observed, choice).await?,
+            Read::Surroundings => {
+                self.read_nodes(observed).await;
+                ownership::observe::set_aside(observed);
+                self.read_storage_class(observed).await?;
+                self.read_restore(observed).await?;
+                self.read_before(observed).await;
+            }
+            Read::Secrets => {
+                let parts: Vec<_> =
+                    validation::desired(observed).iter().flat_map(inventory::needed).collect();
+                self.read_secrets(observed, &parts).await?;
+                self.read_pending_snapshot(observed).await?;
+                self.read_foreign_objects(observed, &parts).await?;
+            }
+            Read::WhatRuns => self.read_what_runs(observed).await?,
+            Read::ImageCheck(variants) => self.try_image_check(observed, &variants).await,
+            Read::Handshake { .. } if observed.spec.routing().is_none() => {
+                self.remember(|memory| memory.attempt = None);
+            }
+            Read::Handshake { is_awaited } => {
+                observed.routes.attempt = self.shake_hands(observed, is_awaited).await?;
+            }
+            Read::Address => {
+                self.find_forbidden_hosts(observed);
+                // The type of the Service may be another one now.
+                self.read_nodes(observed).await;
+                self.recall_refused_successors(observed);
+            }
+            Read::Successor { set, pod } => self.try_successor(observed, &set, pod).await,
         }
-        images::fill_in(observed);
-        self.read_key_secret(observed).await?;
-        self.choose_spec(observed).await?;
-        self.read_nodes(observed).await;
-        ownership::observe::set_aside(observed);
-        self.read_storage_class(observed).await?;
-        self.read_restore(observed).await?;
-        self.read_before(observed).await;
-        snapshot_gate::start_without_upgrade(observed);
-        let parts: Vec<_> = validation::desired(observed).iter().flat_map(inventory::needed).collect();
-        self.read_secrets(observed, &parts).await?;
-        self.read_pending_snapshot(observed).await?;
-        self.read_foreign_objects(observed, &parts).await
+        Ok(())
     }
 
     async fn read_what_runs(&self, observed: &mut Observed) -> anyhow::Result<()> {
@@ -121,16 +151,6 @@ impl Reader<'_> {
         observed.budgets = read_budgets(&self.hosted.budgets, observed);
         self.read_workload_cluster(observed).await?;
         self.read_health(observed);
-        if let Some((variant, refusal)) = self.try_image_check(observed).await {
-            (observed.placement.image_check.variant, observed.placement.image_check.refusal) =
-                (variant, refusal);
-        }
-        self.keep_address_of_held_back_pods(observed).await?;
-        self.try_routes(observed).await?;
-        self.find_forbidden_hosts(observed);
-        // The type of the Service may be another one now.
-        self.read_nodes(observed).await;
-        self.try_successor(observed).await;
         Ok(())
     }
 

@@ -1,12 +1,12 @@
 //! Effects and requeue times that the plans of all operations use.
 
-use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use std::time::Duration;
 
 use api::HostedCluster;
 use api::hosted::HostedClusterStatus;
 use cluster_api::ValidationError;
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use reconcile::{Effect, Guard, ObjectId, Plan, Requeue};
 use serde_json::{Value, json};
 

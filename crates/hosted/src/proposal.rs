@@ -1,6 +1,5 @@
 //! What an operation asks for in one reconcile.
 
-use crate::plan::IN_A_MINUTE;
 use api::restore::AwaitedDeletion;
 use cluster_api::Reason;
 use jiff::Timestamp;
@@ -8,7 +7,7 @@ use reconcile::{Effect, Event, Requeue};
 
 use crate::action::Action;
 use crate::observed::Observed;
-use crate::plan::{ClusterPlan, until};
+use crate::plan::{ClusterPlan, IN_A_MINUTE, until};
 use crate::preflight::permits::{Blocker, Disruption, Permit};
 use crate::resources::plan::{Change, declare};
 use crate::situation::Situation;

@@ -4,23 +4,23 @@
 //! sent. What cannot be declared happens one step at a time. Each operation makes a `Proposal`, and the first step that
 //! the table of permits allows is taken.
 
-use crate::preflight::permits::Disruption;
-use crate::preflight::permits::Urgency;
-use crate::proposal::Kind;
-use crate::rollout::missing::Missing;
 use cluster_api::ValidationError;
 
-use crate::desired::validation;
+use crate::desired::{self, validation};
 use crate::observed::Observed;
 use crate::plan::{ClusterPlan, reject};
+use crate::preflight::disrupt;
 use crate::preflight::permits::StatefulSetRole::{ControlPlane, Etcd};
-use crate::proposal::Decision;
+use crate::preflight::permits::{Disruption, Urgency};
+use crate::proposal::{Decision, Kind};
+use crate::rollout::missing::Missing;
+use crate::rollout::plan::image_check;
 use crate::situation::Situation;
-use crate::status::{self, Report};
+use crate::status::{Report, events};
 use crate::{
-    ca_replacement, certificates, data_loss, deletion, desired, encryption, endpoint, etcd, health,
-    hibernation, hosting_cluster, nodes, ownership, preflight, quorum_recovery, resources, restore, rollout,
-    snapshot_gate, storage, takeover,
+    ca_replacement, certificates, data_loss, deletion, encryption, endpoint, etcd, health, hibernation,
+    hosting_cluster, nodes, ownership, quorum_recovery, resources, restore, rollout, snapshot_gate, storage,
+    takeover,
 };
 
 /// The plan for an observation.
@@ -87,7 +87,7 @@ pub fn decide<'a>(situation: &'a Situation<'a>) -> Decision<'a> {
         rollout::plan::restart(situation, ControlPlane),
         rollout::plan::hold(situation),
         snapshot_gate::plan::propose(situation),
-        rollout::plan::image_check::propose(situation),
+        image_check::propose(situation),
         health::plan::propose(situation),
     ]);
     proposals.extend(storage::plan::grow(situation));
@@ -109,13 +109,13 @@ fn maintain(situation: &Situation<'_>) -> Result<ClusterPlan, ValidationError> {
     let Decision { step, permit, upkeep, .. } = decision;
     (step.write)(&mut plan, permit);
     resources::plan::finish(&mut plan, situation)?;
-    plan.disruptive |= preflight::disrupt::needs_live_reads(situation.observed, &plan);
+    plan.disruptive |= disrupt::needs_live_reads(situation.observed, &plan);
     for upkeep in upkeep {
         if (upkeep.goes_with)(&step.kind, plan.disruptive) {
             upkeep.writes.add_to(&mut plan);
         }
     }
-    let pruned = status::events::of_pruned(plan.all_effects(), plan.disruptive);
+    let pruned = events::of_pruned(plan.all_effects(), plan.disruptive);
     plan.events.extend(pruned);
     Ok(plan)
 }

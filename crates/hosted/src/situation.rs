@@ -1,6 +1,5 @@
 //! What the observation of a cluster means: everything that the operations speak of, derived once.
 
-use crate::rollout::plan::pods::NextRestart;
 use std::collections::BTreeMap;
 
 use api::hosted::CertificateType;
@@ -32,6 +31,7 @@ use crate::resources::template::{INPUTS, TRUSTED_CAS, Template};
 use crate::restore::phases::Restore;
 use crate::restore::request;
 use crate::rollout::image_check::{self, ImageCheck};
+use crate::rollout::plan::pods::NextRestart;
 use crate::rollout::{config_repair, rollback, upgrade};
 use crate::snapshot_gate::{self, HeldUpgrade};
 use crate::storage::growth::{self, Growth};

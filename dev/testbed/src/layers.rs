@@ -12,6 +12,7 @@ use anyhow::Result;
 #[derive(Clone, Copy, Debug)]
 pub struct Layers {
     /// The names of the files and folders of each layer, from the lowest. The innermost name of a path counts.
+    /// A name that begins with a slash is a path from the top.
     pub names: &'static [&'static [&'static str]],
     /// The layer of a path that has none of these names.
     pub rules: usize,
@@ -23,7 +24,9 @@ impl Layers {
     /// The index of the layer of a module.
     pub fn layer(self, path: &str) -> usize {
         let named = |part| self.names.iter().position(|names| names.contains(&part));
-        path.rsplit('/').find_map(named).unwrap_or(self.rules)
+        let begins = |name: &&str| name.strip_prefix('/').is_some_and(|top| Path::new(path).starts_with(top));
+        let by_top = || self.names.iter().position(|names| names.iter().any(begins));
+        path.rsplit('/').find_map(named).or_else(by_top).unwrap_or(self.rules)
     }
 
     pub fn is_pure(self, module: &str) -> bool {
@@ -35,7 +38,9 @@ impl Layers {
         let mut found: Vec<_> =
             modules.imports(module).into_iter().filter(|it| self.layer(it) > self.layer(module)).collect();
         // Nothing can be awaited without this keyword.
-        found.extend((self.is_pure(module) && modules.code[module].contains("async ")).then(|| "async".to_owned()));
+        found.extend(
+            (self.is_pure(module) && modules.code[module].contains("async ")).then(|| "async".to_owned()),
+        );
         found
     }
 }
@@ -79,10 +84,15 @@ impl Modules {
         let in_code = code.split(|it: char| !it.is_alphanumeric() && !"_:".contains(it)).filter_map(|path| {
             let (first, rest) = path.split_once("::")?;
             let imported = used.iter().find(|it| it.rsplit('/').next() == Some(first));
-            Some(imported.map_or_else(|| absolute(module, path), |it| format!("{it}/{}", rest.replace("::", "/"))))
+            Some(
+                imported
+                    .map_or_else(|| absolute(module, path), |it| format!("{it}/{}", rest.replace("::", "/"))),
+            )
         });
-        let module_of = |path: String| self.code.keys().rfind(|known| Path::new(&path).starts_with(known)).cloned();
-        let mut all: Vec<_> = used.iter().cloned().chain(in_code).filter_map(module_of).filter(|it| it != module).collect();
+        let module_of =
+            |path: String| self.code.keys().rfind(|known| Path::new(&path).starts_with(known)).cloned();
+        let mut all: Vec<_> =
+            used.iter().cloned().chain(in_code).filter_map(module_of).filter(|it| it != module).collect();
         all.sort();
         all.dedup();
         all
@@ -96,7 +106,10 @@ fn leaves(tree: &str) -> Vec<String> {
         && let Some(length) = list[open..].find('}')
     {
         let start = list[..open].rfind([',', '{']).map_or(0, |at| at + 1);
-        let paths: Vec<_> = list[open + 1..open + length].split(',').map(|leaf| [&list[start..open], leaf].concat()).collect();
+        let paths: Vec<_> = list[open + 1..open + length]
+            .split(',')
+            .map(|leaf| [&list[start..open], leaf].concat())
+            .collect();
         list.replace_range(start..=open + length, &paths.join(","));
     }
     list.split(',').map(|path| path.trim_end_matches("::self").to_owned()).collect()

@@ -7,7 +7,6 @@ mod act;
 pub mod plan;
 pub mod status;
 
-use crate::observed::data_record::DataRecord;
 use api::backup::REPLACE_CAS;
 use api::hosted::CertificateType;
 
@@ -15,7 +14,7 @@ use crate::certificates::{self, Certificates};
 use crate::desired::Desired;
 use crate::hibernation;
 use crate::observed::Observed;
-use crate::observed::data_record::DataPhase;
+use crate::observed::data_record::{DataPhase, DataRecord};
 use crate::resources::template::{EACH_CA, TRUSTED_CAS};
 use crate::storage::copies;
 

@@ -1,30 +1,27 @@
 //! The writes that replace the CAs.
 
-use crate::ca_replacement::CaStep;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::proposal::Writes;
-use crate::resources::template::TRUSTED_CAS;
 use api::reasons::cluster::events::CAS_REPLACED;
 use kube::ResourceExt as _;
-use reconcile::Effect;
-use reconcile::Event;
+use reconcile::{Effect, Event};
 use serde_json::json;
 
+use super::CaStep;
 use crate::action::Action;
 use crate::plan::annotate;
+use crate::proposal::{Proposal, Step, Writes};
 use crate::resources::inventory::Kind;
-use crate::resources::template::EACH_CA;
+use crate::resources::template::{EACH_CA, TRUSTED_CAS};
 use crate::situation::Situation;
+use crate::{ca_replacement, restore};
 
 /// The proposal, if the CAs are being replaced.
 pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Option<Proposal<'a>> {
     let Situation { observed, desired, certificates, .. } = situation;
-    let step = super::next(observed, desired, certificates)?;
+    let step = ca_replacement::next(observed, desired, certificates)?;
     let (message, mut writes) = (format!("{step:?}"), Writes::default());
     match step {
         CaStep::Wait => return Some(Proposal::default()),
-        CaStep::Record(record) => writes.effects.extend(crate::restore::plan::change(observed, &record)),
+        CaStep::Record(record) => writes.effects.extend(restore::plan::change(observed, &record)),
         CaStep::GenerateCas => writes.effects.push(Effect::Act(Action::ReplaceCas)),
         CaStep::TrustCas(digest) => {
             for set in observed.sets().filter(|set| set.annotation(TRUSTED_CAS) != Some(&digest)) {
@@ -42,7 +39,8 @@ pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Option<Proposal<'a>> 
 pub(crate) fn record_cas<'a>(
     Situation { observed, desired, certificates, .. }: &Situation<'_>,
 ) -> Proposal<'a> {
-    let due = observed.control_plane.as_ref().zip(super::digests_due(observed, desired, certificates));
+    let due =
+        observed.control_plane.as_ref().zip(ca_replacement::digests_due(observed, desired, certificates));
     due.map_or_default(|(set, digests)| {
         let what = Kind::StatefulSet.id(&observed.metadata.namespace, &set.name);
         let effects = vec![annotate(what, &set.uid, &json!({EACH_CA: digests}))];

@@ -9,7 +9,6 @@ use super::facts::EtcdCertificate;
 use crate::desired::Desired;
 use crate::observed::labels::FromGo;
 use crate::observed::{Observed, go_template};
-use crate::takeover::recognition;
 
 /// Annotation of the Secret with the etcd client certificate: when its predecessor expires. Go's pods copy the
 /// certificate at their start, so they still have that one.
@@ -47,7 +46,7 @@ pub fn former_end(
 /// What changes the time at which control plane pods restart for their certificates.
 pub fn expiry(observed: &Observed, desired: &Desired<'_>) -> Expiry {
     let Some(record) =
-        recognition::record(observed.control_plane.as_ref()).filter(|_| go_template::has_go_pods(observed))
+        go_template::record(observed.control_plane.as_ref()).filter(|_| go_template::has_go_pods(observed))
     else {
         return Expiry::default();
     };
@@ -94,7 +93,7 @@ pub fn proxy_lasts(observed: &Observed) -> bool {
 /// Certificates that expire unless the user acts: from when to warn, and the warning.
 pub fn warnings(observed: &Observed, desired: &Desired<'_>) -> Vec<(Timestamp, String)> {
     let Some(record) =
-        recognition::record(observed.control_plane.as_ref().filter(|set| go_template::is_in(set)))
+        go_template::record(observed.control_plane.as_ref().filter(|set| go_template::is_in(set)))
     else {
         return Vec::new();
     };

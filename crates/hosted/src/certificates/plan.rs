@@ -1,10 +1,5 @@
 //! What certificates wait for, and the copy of the CAs that stays with kept data.
 
-use crate::proposal::Kind;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Writes;
-use crate::situation::Situation;
 use api::reasons::cluster::events as event;
 use api::reasons::cluster::kubeconfig_secret_available::NOT_OURS;
 use jiff::SignedDuration;
@@ -18,7 +13,9 @@ use super::kept_cas;
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::plan::remove;
+use crate::proposal::{Kind, Progress, Proposal, Writes};
 use crate::resources::secrets;
+use crate::situation::Situation;
 
 pub(crate) fn propose<'a>(Situation { observed, certificates, .. }: &Situation<'_>) -> Proposal<'a> {
     let progress = certificates.problem.as_ref().map(|problem| Progress {

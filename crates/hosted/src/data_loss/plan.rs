@@ -1,32 +1,25 @@
 //! The writes that keep a cluster from starting empty, or let it (H-73).
 
-use crate::data_loss::loss::Loss;
-use crate::observed::served;
-use crate::plan::IN_A_MINUTE;
-use crate::preflight::permits::Disruption;
-use crate::proposal::Kind;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-
 use api::reasons::cluster::events as event;
 use reconcile::{Effect, Event};
 use serde_json::json;
 
-use super::loss;
+use super::loss::{self, Loss};
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::observed::data_record::DataRecord;
 use crate::observed::members_record::MembersRecord;
 use crate::observed::names::SQLITE_DATA;
-use crate::observed::served::{SERVED_AS, START_EMPTY};
-use crate::plan::{ClusterPlan, annotate_cluster};
+use crate::observed::served::{self, SERVED_AS, START_EMPTY};
+use crate::plan::{ClusterPlan, IN_A_MINUTE, annotate_cluster};
 use crate::preflight::disrupt;
-use crate::preflight::permits::Permit;
+use crate::preflight::permits::{Disruption, Permit};
+use crate::proposal::{Kind, Proposal, Step};
 use crate::resources::{etcd, manifests};
-use crate::restore;
 use crate::situation::Situation;
 use crate::storage::claims;
 use crate::storage::plan::record_volume;
+use crate::{restore, snapshot_gate};
 
 /// Stays down until the data is back, or a user gives it up. A user may also give up a database on an emptyDir, for which a
 /// change waits (H-153).
@@ -88,7 +81,7 @@ fn stay_down(plan: &mut ClusterPlan, situation: &Situation<'_>) {
 /// No volume is deleted, so a pod that finds data after all starts with it.
 fn start_empty(plan: &mut ClusterPlan, Situation { observed, desired, .. }: &Situation<'_>, permit: Permit) {
     // This step is taken only once, so it must not succeed without them.
-    plan.effects.extend(crate::snapshot_gate::plan::keep_all(observed));
+    plan.effects.extend(snapshot_gate::plan::keep_all(observed));
     plan.effects.push(Effect::apply(if desired.runs_etcd() {
         etcd::members(
             desired,

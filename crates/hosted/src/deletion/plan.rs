@@ -16,13 +16,13 @@ use crate::preflight::disrupt;
 use crate::preflight::permits::{self, Disruption};
 use crate::storage::replacement;
 use crate::storage::retention::{self, Keep};
-use crate::{certificates, encryption, hosting_cluster, resources, snapshot_gate, status};
+use crate::{certificates, deletion, encryption, hosting_cluster, resources, snapshot_gate, status};
 
 /// A deletion first waits for its hosting cluster, and then for the Snapshot that `spec.backup.before` asks for (H-122).
 pub(crate) fn plan(observed: &Observed) -> ClusterPlan {
     hosting::leave_or_wait(observed)
-        .or_else(|| crate::snapshot_gate::plan::deletion(observed))
-        .unwrap_or_else(|| delete(observed, &super::deletion(observed)))
+        .or_else(|| snapshot_gate::plan::deletion(observed))
+        .unwrap_or_else(|| delete(observed, &deletion::deletion(observed)))
 }
 
 pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {

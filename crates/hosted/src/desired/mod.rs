@@ -1,6 +1,7 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
 pub mod accepted;
+pub mod choice;
 pub mod followed;
 pub mod observe;
 pub mod plan;

@@ -1,8 +1,9 @@
 //! What the spec waits for.
 
+use api::reasons::cluster::reconciled::DATA_SOURCE_MISSING;
+
 use crate::proposal::Proposal;
 use crate::situation::Situation;
-use api::reasons::cluster::reconciled::DATA_SOURCE_MISSING;
 
 pub(crate) fn propose<'a>(Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
     (observed.source.missing())

@@ -1,9 +1,6 @@
 //! The writes for the encryption keys. They go along with a step that only declares objects, and pods follow new keys by
 //! ordinary rollouts.
 
-use crate::proposal::Kind;
-use crate::proposal::Proposal;
-use crate::proposal::Writes;
 use std::time::Duration;
 
 use api::reasons::cluster::{events as event, secrets_encrypted};
@@ -16,6 +13,7 @@ use super::rotation::outlives_cluster;
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::plan::{remove, until};
+use crate::proposal::{Kind, Proposal, Writes};
 use crate::situation::Situation;
 use crate::storage::retention::has_lasting_data;
 

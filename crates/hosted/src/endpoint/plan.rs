@@ -2,19 +2,20 @@
 
 pub mod former_routes;
 
-use crate::endpoint::exposure::Exposure;
-use crate::endpoint::routing;
-use crate::plan::ClusterPlan;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::api::{ApiResource, GroupVersionKind};
 use reconcile::{Effect, ObjectId};
 
+use super::exposure::Exposure;
 use super::facts::routes::{RouteFact, TLS_ROUTE};
+use super::routing;
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::observed::facts::Object;
+use crate::plan::ClusterPlan;
+use crate::proposal::{Proposal, Step};
+use crate::resources;
+use crate::resources::plan::prune;
 use crate::resources::routes::desired_routes;
 use crate::situation::Situation;
 
@@ -60,7 +61,7 @@ pub(crate) fn open<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {
     if situation.service.is_some() {
         return Proposal::default();
     }
-    let write = |plan: &mut ClusterPlan, _| plan.effects = crate::resources::plan::open(situation);
+    let write = |plan: &mut ClusterPlan, _| plan.effects = resources::plan::open(situation);
     Proposal::step(Step::new("Open", "creating the Service and the CAs", write))
 }
 
@@ -69,7 +70,7 @@ pub(crate) fn await_address<'a>(situation: &Situation<'_>) -> Proposal<'a> {
         Exposure::Waiting(reason, message) => Proposal::wait(reason.name, message),
         Exposure::Known(_) => Proposal::default(),
     };
-    let former_service = crate::resources::plan::prune::former_service_timer(situation);
+    let former_service = prune::former_service_timer(situation);
     proposal.again_at(situation.observed, situation.exposure_timer.into_iter().chain(former_service))
 }
 

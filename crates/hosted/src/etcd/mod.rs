@@ -2,7 +2,7 @@
 
 mod act;
 pub mod client;
-pub mod defragment;
+mod defragment;
 pub mod facts;
 pub mod membership;
 mod observe;

@@ -1,42 +1,34 @@
 //! The writes that change the members of etcd, or defragment them.
 
-use crate::preflight::permits::Disruption;
-use crate::proposal::Kind;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::resources::plan::Change;
-use api::reasons::cluster::etcd_healthy;
-use api::reasons::cluster::events as event;
+use api::reasons::cluster::{etcd_healthy, events as event};
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use reconcile::Requeue;
-use reconcile::{Effect, Event, PublishWhen};
+use reconcile::{Effect, Event, PublishWhen, Requeue};
 
-use super::defragment::Defragment;
+use super::defragment::{self, Defragment};
 use super::membership::{Departure, MemberStep};
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::observed::space::Database;
 use crate::plan::{ClusterPlan, SOON};
 use crate::preflight::disrupt;
-use crate::preflight::permits::Permit;
-use crate::resources::plan::declare;
+use crate::preflight::permits::{Disruption, Permit};
+use crate::proposal::{Kind, Progress, Proposal, Step};
+use crate::resources::plan::{Change, declare};
 use crate::situation::Situation;
 
 /// The next step of a defragmentation that is due, or that frees space which is short (H-68).
 pub(crate) fn defragment<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {
     let Situation { observed, membership, member_step, .. } = situation;
-    let proposal =
-        super::defragment::step(observed, membership.as_ref(), member_step).map_or_default(|step| {
-            let step = Step::new("Defragment", "defragmenting etcd", move |plan, _| {
-                write_defragmentation(plan, situation, &step);
-            });
-            Proposal::step(step).needs(Disruption::Defragment(situation.etcd_urgency()))
+    let proposal = defragment::step(observed, membership.as_ref(), member_step).map_or_default(|step| {
+        let step = Step::new("Defragment", "defragmenting etcd", move |plan, _| {
+            write_defragmentation(plan, situation, &step);
         });
+        Proposal::step(step).needs(Disruption::Defragment(situation.etcd_urgency()))
+    });
     proposal
-        .again_at(observed, super::defragment::start(observed).filter(|start| *start > observed.now))
+        .again_at(observed, defragment::start(observed).filter(|start| *start > observed.now))
         // One that is due may wait for a member that does not answer.
         .again(
             observed.databases.as_ref().map_or_default(|_| Requeue::In(std::time::Duration::from_secs(30))),

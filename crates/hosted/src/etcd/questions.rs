@@ -1,6 +1,5 @@
 //! When etcd is asked, and what is remembered of its answers.
 
-use crate::observed::etcd_readiness::EtcdReadiness;
 use api::reasons::cluster::etcd_healthy;
 use cluster_api::conditions::find;
 use jiff::Timestamp;
@@ -9,6 +8,7 @@ use workload::Reach;
 use super::defragment;
 use super::membership::Membership;
 use crate::desired::{Desired, Running};
+use crate::observed::etcd_readiness::EtcdReadiness;
 use crate::observed::facts::{Object, PodFact};
 use crate::observed::space::{Database, Space};
 use crate::observed::{Observed, go_template};

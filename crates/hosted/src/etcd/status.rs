@@ -1,6 +1,5 @@
 //! The condition `EtcdHealthy`.
 
-use crate::observed::facts::pod_problem;
 use api::hosted::{EtcdMemberStatus, EtcdStatus};
 use api::reasons::cluster::etcd_healthy;
 use k0s::quorum;
@@ -9,7 +8,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::membership::{MemberStep, Membership, Pod};
 use crate::observed::count;
-use crate::observed::facts::{Object, PodFact};
+use crate::observed::facts::{Object, PodFact, pod_problem};
 use crate::observed::members_record::{MembersRecord, Phase};
 use crate::preflight::mode;
 use crate::resources::script;

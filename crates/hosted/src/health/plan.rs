@@ -1,20 +1,17 @@
 //! Applies the dynamic configuration in the workload cluster (H-16, H-106).
 
-use crate::action::Action;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::resources::plan::Change;
-use crate::resources::plan::declare;
-use reconcile::Effect;
 use std::time::Duration;
 
 use api::hosted::DynamicConfigStatus;
-use reconcile::Requeue;
+use reconcile::{Effect, Requeue};
 
 use super::dynamic_config;
+use crate::action::Action;
 use crate::endpoint::exposure::chosen_agent_port;
 use crate::observed::Observed;
+use crate::proposal::{Proposal, Step};
 use crate::resources::config::dynamic_part;
+use crate::resources::plan::{Change, declare};
 use crate::situation::Situation;
 
 pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {

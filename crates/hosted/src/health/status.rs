@@ -9,12 +9,12 @@ use reconcile::{Condition, ConditionStatus};
 use super::dynamic_config::{self, in_force, with_record};
 use crate::endpoint::exposure::chosen_agent_port;
 use crate::situation::Situation;
-use crate::status::grace_period;
+use crate::status::{self, grace_period};
 
 const PLACE: Place = Place { field: "spec.k0sConfig", log: "the pod's log" };
 
 /// Adds the conditions of the checks, and their next record.
-pub(crate) fn add(report: &mut crate::status::Report, situation: &Situation<'_>) {
+pub(crate) fn add(report: &mut status::Report, situation: &Situation<'_>) {
     report.status.health = next_record(situation, &mut report.conditions);
 }
 

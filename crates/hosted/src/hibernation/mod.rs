@@ -4,6 +4,7 @@
 //! StatefulSets, so a manager that has restarted goes on where it was.
 
 pub mod plan;
+
 use k0s::digest;
 use serde_json::json;
 

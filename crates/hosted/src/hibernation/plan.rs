@@ -1,11 +1,11 @@
 //! What happens while a cluster is down or wakes up.
 
-use crate::preflight::mode;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::situation::Situation;
 use api::reasons::cluster::control_plane_functional::HIBERNATED;
+
+use crate::hibernation;
+use crate::preflight::mode;
+use crate::proposal::{Progress, Proposal, Step};
+use crate::situation::Situation;
 
 /// Only declares all objects, so that their new sizes and templates come before any step that would judge the pods. An
 /// operation that keeps the cluster down gives its progress in `offline`.
@@ -15,7 +15,7 @@ pub(crate) fn propose<'a>(situation: &'a Situation<'a>, offline: Option<Progress
         situation.membership.as_ref().is_some_and(|etcd| etcd.replicas == Some(0) && !etcd.claims.is_empty());
     let progress = if mode::is_down(observed) {
         offline.unwrap_or_else(|| Progress::new(HIBERNATED.name, "the cluster is hibernated"))
-    } else if etcd_is_stopped || (super::is_stopped(observed) && situation.replicas > 0) {
+    } else if etcd_is_stopped || (hibernation::is_stopped(observed) && situation.replicas > 0) {
         Progress::new("Waking", "the cluster wakes up")
     } else {
         return Proposal::default();

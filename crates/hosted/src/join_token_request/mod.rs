@@ -11,9 +11,9 @@ mod act;
 mod decide;
 mod facts;
 mod observe;
-pub mod plan;
+mod plan;
 mod record;
-pub mod status;
+mod status;
 #[cfg(test)]
 mod tests;
 mod token;

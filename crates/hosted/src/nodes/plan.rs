@@ -1,13 +1,13 @@
 //! Moves pods away from nodes that are down.
 
-use crate::nodes::dead;
-use crate::preflight::disrupt;
-use crate::preflight::permits::Disruption;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::situation::Situation;
 use api::reasons::cluster::events::POD_MOVED;
 use reconcile::Event;
+
+use super::dead;
+use crate::preflight::disrupt;
+use crate::preflight::permits::Disruption;
+use crate::proposal::{Proposal, Step};
+use crate::situation::Situation;
 
 /// Removes a pod without data from a node that is down, without its kubelet (H-96).
 pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Proposal<'a> {

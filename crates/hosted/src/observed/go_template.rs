@@ -1,6 +1,6 @@
 //! Which StatefulSets and pods still have the pod template of the Go implementation (T-3).
 
-use takeover::hosted::KEPT;
+use takeover::hosted::{KEPT, TAKEN_OVER, TakeOverRecord};
 
 use super::Observed;
 use super::facts::{Object, StatefulSetFact};
@@ -29,4 +29,9 @@ pub fn has_go_pods(observed: &Observed) -> bool {
     observed.metadata.go.is_some()
         && (observed.control_plane.as_ref().is_some_and(|set| is_in(set) || has_go_template(set))
             || observed.pods.iter().any(|pod| pod.fact.config.is_none()))
+}
+
+/// The record of the take-over of a StatefulSet.
+pub fn record(set: Option<&Object<StatefulSetFact>>) -> Option<TakeOverRecord> {
+    TakeOverRecord::parse(set?.annotation(TAKEN_OVER)?)
 }

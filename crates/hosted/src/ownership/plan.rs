@@ -1,12 +1,7 @@
 //! The writes that take objects back, and the refusals to touch those of others.
 
-use crate::proposal;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::proposal::Writes;
-use api::reasons::cluster::events as event;
 use api::reasons::cluster::events::LABELS_REMOVED;
-use api::reasons::cluster::reconciled;
+use api::reasons::cluster::{events as event, reconciled};
 use cluster_api::tracking::{is_tracking, removal};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Event, Guard, ObjectId};
@@ -18,6 +13,7 @@ use crate::certificates::kept_cas;
 use crate::observed::Observed;
 use crate::observed::labels::COMPONENT;
 use crate::plan::ClusterPlan;
+use crate::proposal::{self, Proposal, Step, Writes};
 use crate::resources::etcd;
 use crate::resources::inventory::{AnyObject, Kind};
 use crate::situation::Situation;

@@ -1,7 +1,5 @@
 //! Which blockers apply. Each is evaluated only when the table asks for it.
 
-use crate::observed::etcd_readiness::EtcdReadiness;
-
 use super::keys;
 use super::mode::{self, Cause, Mode};
 use super::permits::{self, Blocker, Disruption, Permit, StatefulSetRole};
@@ -11,6 +9,7 @@ use crate::etcd::membership::MemberStep;
 use crate::hibernation;
 use crate::nodes::{dead, only_copy};
 use crate::observed::data_record::DataPhase;
+use crate::observed::etcd_readiness::EtcdReadiness;
 use crate::rollout::restart::Restart;
 use crate::rollout::{surge, upgrade, window};
 use crate::situation::Situation;

@@ -1,27 +1,24 @@
 //! The only module that ends pods, lowers replicas, removes members or deletes PVCs. Each function takes a
 //! [`Permit`], and returns no effect if that is for another disruption.
 
-use crate::certificates::kept_cas;
-use crate::plan::ClusterPlan;
-use crate::plan::remove;
-use crate::storage::replacement;
 use api::records::KEEPS_POD;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::Secret;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::Resource;
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 
 use super::permits::{Disruption, Permit, StatefulSetRole, Urgency};
 use crate::action::Action;
+use crate::certificates::kept_cas;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, PodFact, PvcFact, StatefulSetFact};
+use crate::plan::{ClusterPlan, remove};
 use crate::resources::inventory::Part;
 use crate::resources::template::{self, Template};
 use crate::rollout::surplus;
 use crate::situation::Situation;
-use crate::storage::volumes;
+use crate::storage::{replacement, volumes};
 use crate::takeover;
 
 fn delete<K: Resource<DynamicType = ()>>(observed: &Observed, name: &str, uid: &str) -> Effect<Action> {

@@ -1,12 +1,12 @@
 //! The table of permits (H-103).
 
-use super::disrupt;
-use super::permits::{Permit, request};
-use crate::action::Action;
 use reconcile::Effect;
 use testbed::manual::{ensure_current, file};
 
-use super::permits::{BLOCKERS, Disruption, StatefulSetRole, Urgency, blocks};
+use super::disrupt;
+use super::permits::{BLOCKERS, Disruption, Permit, StatefulSetRole, Urgency, blocks, request};
+use crate::action::Action;
+use crate::tests::settled;
 
 const PAGE: &str = "docs/architecture.md";
 const HEADER: &str = "| Disruption | Blocked by |\n|---|---|\n";
@@ -53,19 +53,29 @@ fn h103_the_manual_has_the_table() {
 
 #[test]
 fn h103_a_permit_carries_out_no_other_disruption() {
-    let observed = &crate::tests::settled::settled(crate::tests::settled::ETCD);
+    let observed = &settled::settled(settled::ETCD);
     let (pod, member, set) = (&observed.pods[0], &observed.etcd_pods[0], observed.etcd.as_ref().unwrap());
     let permitted_by = |effect: &dyn Fn(Permit) -> Option<Effect<Action>>| {
         let all = disruptions().into_iter().filter(|it| effect(request(*it, |_| false).unwrap()).is_some());
-        let mut names: Vec<_> = all.map(|it| format!("{it:?}").split(',').next().unwrap().to_owned()).collect();
+        let mut names: Vec<_> =
+            all.map(|it| format!("{it:?}").split(',').next().unwrap().to_owned()).collect();
         names.dedup();
         names.join(" ")
     };
-    assert_eq!(permitted_by(&|it| disrupt::delete_pod(it, observed, pod)), "Restart(ControlPlane DiscardData");
+    assert_eq!(
+        permitted_by(&|it| disrupt::delete_pod(it, observed, pod)),
+        "Restart(ControlPlane DiscardData"
+    );
     assert_eq!(permitted_by(&|it| disrupt::delete_pod(it, observed, member)), "Restart(Etcd DiscardData");
     assert_eq!(permitted_by(&|it| disrupt::force(it, pod)), "ForceDelete");
     assert_eq!(permitted_by(&|it| disrupt::remove_member(it, "a1")), "RemoveMember DiscardData");
-    assert_eq!(permitted_by(&|it| disrupt::delete_claim(it, observed, &observed.claims[0])), "CorrectVolumes DiscardData");
+    assert_eq!(
+        permitted_by(&|it| disrupt::delete_claim(it, observed, &observed.claims[0])),
+        "CorrectVolumes DiscardData"
+    );
     assert_eq!(permitted_by(&|it| disrupt::delete_set(it, observed, set)), "CorrectVolumes DiscardData");
-    assert_eq!(permitted_by(&|it| disrupt::stop(it, observed, set)), "ScaleToZero(ControlPlane) ScaleToZero(Etcd) DiscardData");
+    assert_eq!(
+        permitted_by(&|it| disrupt::stop(it, observed, set)),
+        "ScaleToZero(ControlPlane) ScaleToZero(Etcd) DiscardData"
+    );
 }

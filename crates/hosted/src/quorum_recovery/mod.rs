@@ -2,8 +2,8 @@
 
 mod observe;
 pub mod plan;
-pub mod resources;
-pub mod stages;
+mod resources;
+mod stages;
 pub mod status;
 mod survivor;
 #[cfg(test)]

@@ -1,26 +1,22 @@
 //! The writes that recover a lost quorum.
 
-use super::stages::{self, Next};
-use crate::observed::etcd_readiness::EtcdReadiness;
-use crate::preflight::permits::Disruption;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use api::quorum::RecoveryOffer;
 use std::time::Duration;
 
-use api::quorum::RECOVER_ETCD;
+use api::quorum::{RECOVER_ETCD, RecoveryOffer};
 use api::reasons::cluster::{etcd_healthy, events as event};
 use reconcile::{Effect, Event, Requeue};
 use serde_json::json;
 
-use super::resources;
-use super::stages::QuorumStep;
+use super::stages::{self, Next, QuorumStep};
+use super::{resources, status, survivor};
+use crate::etcd;
 use crate::etcd::questions::lacks_record;
+use crate::observed::etcd_readiness::EtcdReadiness;
 use crate::observed::survivor::Stage;
 use crate::plan::{ClusterPlan, SOON, annotate_cluster};
 use crate::preflight::disrupt;
-use crate::preflight::permits::Permit;
-use crate::resources::etcd;
+use crate::preflight::permits::{Disruption, Permit};
+use crate::proposal::{Proposal, Step};
 use crate::situation::Situation;
 
 /// How often the members of an etcd without a quorum are asked how far they have got.
@@ -42,9 +38,9 @@ pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Option<Proposal<'a>> 
 }
 
 /// How etcd can restart, once its members have been asked.
-pub(super) fn offer(situation: &Situation<'_>) -> Option<RecoveryOffer> {
+pub(crate) fn offer(situation: &Situation<'_>) -> Option<RecoveryOffer> {
     situation.observed.quorum.answers.as_ref()?;
-    super::survivor::offer(
+    survivor::offer(
         situation.observed,
         situation.membership.as_ref()?,
         situation.permit(Disruption::RecoverQuorum).err(),
@@ -58,7 +54,9 @@ fn write(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &QuorumStep, p
         QuorumStep::Begin(recovery) => permit
             .filter(|it| it.disruption() == Disruption::RecoverQuorum)
             .and(situation.record())
-            .map(|record| Effect::apply(etcd::members_as(desired, record, recovery.text_with(record)))),
+            .map(|record| {
+                Effect::apply(crate::resources::etcd::members_as(desired, record, recovery.text_with(record)))
+            }),
         QuorumStep::Record(record, recovery) => {
             if let Some(recovery) = recovery.as_ref().filter(|it| it.stage == Stage::Starting) {
                 let message =
@@ -66,7 +64,7 @@ fn write(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &QuorumStep, p
                 plan.events.push(Event::normal(event::QUORUM_RECOVERED, message));
             }
             let text = recovery.as_ref().map_or_else(|| record.text(), |it| it.text_with(record));
-            Some(Effect::apply(etcd::members_as(desired, record, text)))
+            Some(Effect::apply(crate::resources::etcd::members_as(desired, record, text)))
         }
         QuorumStep::CreatePod(name) => (observed.etcd.as_ref().zip(observed.quorum_recovery()))
             .map(|(set, recovery)| Effect::create(resources::pod(desired, name, &set.fact, &recovery))),
@@ -81,11 +79,10 @@ fn write(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &QuorumStep, p
 
 /// Keeps the offer in the status fresh. It follows the condition, whose change alone triggers no reconcile.
 pub(crate) fn refresh_offer<'a>(situation @ Situation { observed, .. }: &Situation<'_>) -> Proposal<'a> {
-    let is_reported =
-        |etcd| crate::etcd::status::healthy(situation, etcd).reason == etcd_healthy::QUORUM_LOST;
+    let is_reported = |etcd| etcd::status::healthy(situation, etcd).reason == etcd_healthy::QUORUM_LOST;
     let is_lost = !EtcdReadiness::of(observed, situation.record()).has_quorum()
         && situation.membership.as_ref().is_some_and(is_reported)
-        && super::status::state(situation, None).is_none();
+        && status::state(situation, None).is_none();
     let was_lost = observed.status.conditions.iter().any(|it| it.reason == etcd_healthy::QUORUM_LOST);
     Proposal::default().again(match (is_lost, was_lost) {
         (true, false) => SOON,

@@ -6,19 +6,18 @@
 //! 3. `Rewriting`: make the survivor the only member of a new etcd, and record that.
 //! 4. `Starting`: when an API server is Ready, the rules for members delete the other PVCs. Then end, so that they add members.
 
-use crate::observed::etcd_readiness::EtcdReadiness;
-use crate::proposal::Progress;
 use api::quorum::{RECOVER_ETCD, RecoveryOffer};
 use api::reasons::cluster::restoring as reasons;
-use jiff::SignedDuration;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 use crate::etcd::membership::Membership;
 use crate::observed::Observed;
+use crate::observed::etcd_readiness::EtcdReadiness;
 use crate::observed::members_record::{MembersRecord, Phase, RecordedMember};
 use crate::observed::survivor::{QuorumRecovery, Stage};
 use crate::preflight::permits::Disruption;
 use crate::preflight::stopping::unless_gone;
+use crate::proposal::Progress;
 use crate::storage::deleted;
 
 /// A pod without data uses all of its grace period. Its node is suspected only if the kubelet has not ended it this much later.

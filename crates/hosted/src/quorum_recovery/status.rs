@@ -1,14 +1,15 @@
 //! What the conditions say while a lost quorum is recovered.
 
-use crate::observed::facts::pod_problem;
-use crate::proposal::Progress;
-use crate::status::Report;
 use api::reasons::cluster::etcd_healthy;
 use reconcile::Condition;
 
+use super::plan;
+use crate::observed::facts::pod_problem;
 use crate::observed::survivor::Stage;
 use crate::preflight::mode;
+use crate::proposal::Progress;
 use crate::situation::Situation;
+use crate::status::Report;
 
 /// What the conditions say in place of a hibernation, while a recovery keeps the cluster down.
 pub(crate) fn downtime(situation: &Situation<'_>, progress: Option<&Progress>) -> Option<String> {
@@ -18,7 +19,7 @@ pub(crate) fn downtime(situation: &Situation<'_>, progress: Option<&Progress>) -
 /// Adds the offer, and reports a recovery that has begun in the condition `EtcdHealthy`.
 pub(crate) fn add(report: &mut Report, situation: &Situation<'_>, progress: Option<&Progress>) {
     if let Some(etcd) = &mut report.status.etcd {
-        etcd.recovery = super::plan::offer(situation);
+        etcd.recovery = plan::offer(situation);
     }
     if let Some(message) = state(situation, progress)
         && let Some(condition) = report.condition(etcd_healthy::TYPE)
@@ -27,7 +28,7 @@ pub(crate) fn add(report: &mut Report, situation: &Situation<'_>, progress: Opti
     }
 }
 
-pub(super) fn state(
+pub(crate) fn state(
     Situation { observed, membership, .. }: &Situation<'_>,
     progress: Option<&Progress>,
 ) -> Option<String> {

@@ -2,7 +2,6 @@
 
 pub mod prune;
 
-use crate::resources::customise;
 use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
@@ -12,7 +11,7 @@ use workload::keys::KubeconfigState;
 
 use super::inventory::{self, Item, Part};
 use super::restricted::POD_USER;
-use super::{etcd, manifests, policies, routes, script, service, template, worker_proxy};
+use super::{customise, etcd, manifests, policies, routes, script, service, template, worker_proxy};
 use crate::action::Action;
 use crate::certificates::kept_cas;
 use crate::desired::accepted;

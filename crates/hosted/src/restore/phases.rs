@@ -8,7 +8,6 @@
 //! 4. `Replacing`: delete the other PVCs, and fill a new one.
 //! 5. `Starting`: wait for an API server, and until a copy is separated from its original (H-170).
 
-use crate::observed::etcd_readiness::EtcdReadiness;
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::restoring as reasons;
 use api::restore::AwaitedDeletion;
@@ -22,6 +21,7 @@ use crate::desired::Desired;
 use crate::hibernation;
 use crate::observed::Observed;
 use crate::observed::data_record::{DataPhase, DataRecord};
+use crate::observed::etcd_readiness::EtcdReadiness;
 use crate::observed::history::is_restored;
 use crate::observed::names::short;
 use crate::preflight::stopping::unless_gone;

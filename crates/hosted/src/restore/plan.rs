@@ -1,12 +1,5 @@
 //! The writes of restores and final Snapshots.
 
-use crate::preflight::permits::Disruption;
-use crate::proposal;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::proposal::Writes;
-use crate::restore::phases::Restore;
 use std::time::Duration;
 
 use cluster_api::names::ANNOTATION_BLOCK_MOVE;
@@ -14,7 +7,7 @@ use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Guard, Requeue};
 use serde_json::json;
 
-use super::phases::DataStep;
+use super::phases::{DataStep, Restore};
 use super::{moving, new_volume, request};
 use crate::action::Action;
 use crate::etcd::membership::Membership;
@@ -25,7 +18,8 @@ use crate::observed::members_record::{MembersRecord, Phase};
 use crate::ownership::owners;
 use crate::plan::{ClusterPlan, annotate_cluster};
 use crate::preflight::disrupt;
-use crate::preflight::permits::Permit;
+use crate::preflight::permits::{Disruption, Permit};
+use crate::proposal::{self, Progress, Proposal, Step, Writes};
 use crate::resources::inventory::{self, Kind};
 use crate::resources::{self, etcd};
 use crate::situation::Situation;

@@ -1,8 +1,5 @@
 //! What the conditions say about restores and moves.
 
-use crate::observed::facts::pod_problem;
-use crate::proposal::Progress;
-use crate::status::Report;
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::{
     available, certificates_available, control_plane_functional as functional, etcd_healthy, ready_to_move,
@@ -15,7 +12,10 @@ use super::{moving, request};
 use crate::hibernation;
 use crate::observed::Observed;
 use crate::observed::data_record::DataPhase;
+use crate::observed::facts::pod_problem;
+use crate::proposal::Progress;
 use crate::situation::Situation;
+use crate::status::Report;
 
 /// What the conditions say in place of a hibernation, while a restore keeps the cluster down.
 pub(crate) fn downtime(situation: &Situation<'_>, progress: Option<&Progress>) -> Option<String> {

@@ -1,16 +1,12 @@
 //! Why a pod is missing, or would be after a restart. A StatefulSet tells that too late and only in events, which expire, so
 //! the pod is tried in a dry run (H-78).
 
-use reconcile::Reads;
-use serde_json::json;
+use serde_json::Value;
 
-use super::image_check::State;
-use super::missing;
-use crate::desired::accepted;
+use super::missing::{self, Missing};
 use crate::desired::observe::trial;
 use crate::observe::Reader;
 use crate::observed::{MissingPods, Observed};
-use crate::situation::Situation;
 
 impl Reader<'_> {
     pub(crate) async fn try_missing_pods(&self, observed: &Observed) -> Option<MissingPods> {
@@ -36,29 +32,29 @@ impl Reader<'_> {
         Some(state)
     }
 
-    /// Which variant of the pod that should try a new image is admitted, or why none is (H-142).
-    pub(crate) async fn try_image_check(&self, observed: &Observed) -> Option<(usize, Option<String>)> {
-        let check = accepted::is_changing(observed).then(|| Situation::of(observed).ok()?.image_check)??;
-        let pods: Vec<_> =
-            (check.state == State::Due).then_some(&check.variants)?.iter().map(|it| json!(it)).collect();
-        Some(
-            reconcile::first_admitted(self.hosted.context.client(), &observed.metadata.namespace, &pods)
-                .await,
-        )
+    /// Finds which variant of the pod that should try a new image is admitted, or why none is (H-142).
+    pub(crate) async fn try_image_check(&self, observed: &mut Observed, variants: &[Value]) {
+        let (client, check) = (self.hosted.context.client(), &mut observed.placement.image_check);
+        (check.variant, check.refusal) =
+            reconcile::first_admitted(client, &observed.metadata.namespace, variants).await;
+    }
+
+    pub(crate) fn recall_refused_successors(&self, observed: &mut Observed) {
+        observed.refused_successors = self.remember(|memory| {
+            memory.refused_successors.retain(|known| known.still_counts(observed));
+            memory.refused_successors.clone()
+        });
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.
-    pub(crate) async fn try_successor(&self, observed: &mut Observed) {
-        let mut refused = self.remember(|memory| memory.refused_successors.clone());
-        refused.retain(|known| known.still_counts(observed));
-        observed.refused_successors = refused;
-        if self.reconcile.reads == Reads::Live
-            && let Some(pod) = crate::reconcile::successor(observed)
+    pub(crate) async fn try_successor(&self, observed: &mut Observed, set: &str, name: String) {
+        let pod = observed.sets().find(|it| it.name == set).map(|set| Missing { set, name });
+        if let Some(pod) = pod
             && let Some(object) = pod.object(observed)
             && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&object).await
         {
             observed.refused_successors.extend(pod.lasting_refusal(observed, &status.message));
+            self.remember(|memory| memory.refused_successors.clone_from(&observed.refused_successors));
         }
-        self.remember(|memory| memory.refused_successors.clone_from(&observed.refused_successors));
     }
 }

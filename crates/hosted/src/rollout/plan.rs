@@ -4,34 +4,23 @@ pub mod image_check;
 pub mod pods;
 mod templates;
 
-use super::restart::{Restart, Rollout};
-use crate::action::Action;
-use crate::observed::Observed;
-use crate::observed::facts::pod_problem;
-use crate::plan::ClusterPlan;
-use crate::plan::IN_A_MINUTE;
-use crate::plan::SOON;
-use crate::preflight::disrupt;
-use crate::preflight::permits::Disruption;
-use crate::preflight::permits::Permit;
-use crate::preflight::permits::StatefulSetRole;
-use crate::preflight::permits::Urgency;
-use crate::proposal::Kind;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::resources::plan::Change;
-use crate::resources::plan::declare;
-use crate::rollout::rollback;
-use crate::rollout::upgrade;
-use crate::situation::Situation;
-use crate::storage::data_volume;
 use api::reasons::cluster::control_plane_functional::NO_READY_REPLICAS;
 use api::reasons::cluster::{control_plane_up_to_date as up_to_date, events as event};
 use health::Halt;
-use reconcile::Effect;
-use reconcile::Event;
-use reconcile::Requeue;
+use reconcile::{Effect, Event, Requeue};
+
+use super::restart::{Restart, Rollout};
+use super::{rollback, surge, upgrade};
+use crate::action::Action;
+use crate::observed::Observed;
+use crate::observed::facts::pod_problem;
+use crate::plan::{ClusterPlan, IN_A_MINUTE, SOON};
+use crate::preflight::disrupt;
+use crate::preflight::permits::{Disruption, Permit, StatefulSetRole, Urgency};
+use crate::proposal::{Kind, Progress, Proposal, Step};
+use crate::resources::plan::{Change, declare};
+use crate::situation::Situation;
+use crate::storage::data_volume;
 
 const ROLLING_OUT: &str = "RollingOut";
 
@@ -95,7 +84,7 @@ fn move_leader<'a>(situation: &Situation<'_>, pod: &'a str) -> Option<Step<'a>> 
 
 /// The only replica gets a second one before it restarts (H-26).
 fn surge<'a>(situation: &'a Situation<'a>) -> Option<Step<'a>> {
-    (super::surge::is_possible(situation.observed) && situation.replicas == 1).then(|| {
+    (surge::is_possible(situation.observed) && situation.replicas == 1).then(|| {
         let write = |plan: &mut ClusterPlan, _| {
             declare(plan, situation, Change::Surge);
             plan.events.push(Event::normal(event::SURGING, &plan.message));

@@ -1,7 +1,5 @@
 //! The condition `ControlPlaneUpToDate`, and the versions in the status.
 
-use crate::observed::facts::pod_problem;
-use crate::proposal::Decision;
 use api::reasons::cluster::control_plane_up_to_date as up_to_date;
 use reconcile::Condition;
 
@@ -9,9 +7,11 @@ use super::image_check::{self, State};
 use super::restart::{Restart, Rollout};
 use super::{rollback, upgrade};
 use crate::observed::count;
+use crate::observed::facts::pod_problem;
 use crate::observed::history::ready_versions;
 use crate::preflight::mode;
 use crate::preflight::permits::{Blocker, Disruption, StatefulSetRole};
+use crate::proposal::Decision;
 use crate::situation::Situation;
 use crate::storage::data_volume;
 use crate::takeover::conversion;

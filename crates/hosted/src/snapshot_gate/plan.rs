@@ -1,21 +1,19 @@
 //! The Snapshots before what cannot be taken back: an upgrade, a deletion, and giving up data.
 
-use crate::proposal::Proposal;
-use crate::proposal::Writes;
-use crate::snapshot_gate::HeldUpgrade;
 use api::Snapshot;
 use api::backup::SKIPPED_SNAPSHOT;
 use api::reasons::cluster::deleting;
 use api::reasons::cluster::events::DELETED_WITHOUT_SNAPSHOT;
 use api::snapshot::KEEP;
 use kube::ResourceExt as _;
-use reconcile::Requeue;
-use reconcile::{Condition, Effect, Event, ObjectId, Plan};
+use reconcile::{Condition, Effect, Event, ObjectId, Plan, Requeue};
 use serde_json::json;
 
+use super::HeldUpgrade;
 use crate::action::Action;
 use crate::observed::Observed;
 use crate::plan::{ClusterPlan, annotate, annotate_cluster};
+use crate::proposal::{Proposal, Writes};
 use crate::situation::Situation;
 use crate::{restore, snapshot_gate, status};
 
@@ -29,8 +27,8 @@ pub(crate) fn propose<'a>(Situation { observed, held_upgrade, .. }: &Situation<'
             .along(|step, is_disruptive| !step.is_refusal() && !is_disruptive, request)
             .along(|step, _| !step.is_refusal(), Writes { requeue, ..Writes::default() })
     });
-    let skipped =
-        super::used_skip(observed).map(|it| annotate_cluster(observed, &json!({SKIPPED_SNAPSHOT: it})));
+    let skipped = snapshot_gate::used_skip(observed)
+        .map(|it| annotate_cluster(observed, &json!({SKIPPED_SNAPSHOT: it})));
     let kept = observed.gives_up_members().then(|| keep_all(observed)).into_iter().flatten();
     waiting
         .along(|_, is_disruptive| !is_disruptive, Writes::independent(skipped))

@@ -1,9 +1,5 @@
 //! The conditions.
 
-use crate::observed::facts::pod_problem;
-use crate::proposal::Decision;
-use crate::proposal::Kind;
-use crate::proposal::Step;
 use std::cmp::Ordering;
 
 use api::reasons::cluster::{
@@ -25,9 +21,11 @@ use crate::endpoint::status::exposed;
 use crate::health::status::config_applied;
 use crate::hosting_cluster::facts::Hosting;
 use crate::nodes::dead;
+use crate::observed::facts::pod_problem;
 use crate::observed::storage::ChosenClaim;
 use crate::observed::{FollowedSpec, Observed, count};
 use crate::preflight::mode::{self, Cause, Mode};
+use crate::proposal::{Decision, Kind, Step};
 use crate::resources::script;
 use crate::rollout::image_check;
 use crate::rollout::status::up_to_date;

@@ -4,17 +4,12 @@ mod conditions;
 pub mod events;
 pub mod grace_period;
 
-use crate::plan::ClusterPlan;
-use crate::plan::SOON;
-use crate::plan::until;
-use crate::proposal::Decision;
 use api::hosted::{
     HostedClusterStatus, HostedDeprecated, HostedDeprecatedV1Beta1, HostedEndpoint, TemplateStatus,
 };
 use api::reasons::cluster::reconciled;
 use cluster_api::ValidationError;
-use reconcile::Plan;
-use reconcile::{Condition, ConditionStatus};
+use reconcile::{Condition, ConditionStatus, Plan};
 
 use crate::certificates::status::expiries;
 use crate::endpoint::plan::former_routes;
@@ -24,6 +19,8 @@ use crate::health::status::dynamic_config;
 use crate::nodes;
 use crate::observed::history::ready_versions;
 use crate::observed::{Observed, count};
+use crate::plan::{ClusterPlan, SOON, until};
+use crate::proposal::Decision;
 use crate::resources::template::{INPUTS, LAYOUT};
 use crate::rollout::status::highest_version;
 use crate::rollout::upgrade;

@@ -1,36 +1,23 @@
 //! The writes that grow, replace or correct volumes.
 
-use super::growth::Stage;
-use crate::observed::count;
-use crate::observed::facts::Object;
-use crate::observed::facts::StatefulSetFact;
-use crate::plan::IN_A_MINUTE;
-use crate::preflight::permits::Disruption;
-use crate::preflight::permits::StatefulSetRole;
-use crate::preflight::permits::Urgency;
-use crate::proposal::Progress;
-use crate::proposal::Proposal;
-use crate::proposal::Step;
-use crate::resources::plan::Change;
-use crate::storage::claims;
-use crate::storage::growth::Growth;
-use crate::storage::marks;
 use api::HostedCluster;
-use api::reasons::cluster::events as event;
-use api::reasons::cluster::{control_plane_up_to_date, reconciled};
-use reconcile::Requeue;
-use reconcile::{Effect, Event, Guard, ObjectId};
+use api::reasons::cluster::{control_plane_up_to_date, events as event, reconciled};
+use reconcile::{Effect, Event, Guard, ObjectId, Requeue};
 use serde_json::json;
 
+use super::growth::{Growth, Stage};
 use super::replacement::{self, Replace};
 use super::retention::Keep;
-use super::{data_volume, unbound};
+use super::{claims, data_volume, marks, status, unbound};
 use crate::action::Action;
-use crate::plan::{ClusterPlan, SOON, until};
+use crate::observed::count;
+use crate::observed::facts::{Object, StatefulSetFact};
+use crate::plan::{ClusterPlan, IN_A_MINUTE, SOON, until};
 use crate::preflight::disrupt;
-use crate::preflight::permits::Permit;
+use crate::preflight::permits::{Disruption, Permit, StatefulSetRole, Urgency};
+use crate::proposal::{Progress, Proposal, Step};
 use crate::resources;
-use crate::resources::plan::declare;
+use crate::resources::plan::{Change, declare};
 use crate::situation::Situation;
 
 /// PVCs of a deleted cluster of this name may hold the only copy of its data (H-36). If they are reused, their data must fit
@@ -135,7 +122,7 @@ fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, growth: &Growth<'_
     plan.disruptive = step == Replace::Delete;
     if let (Replace::Confirm | Replace::Delete, Some(status)) = (&step, &mut plan.status) {
         let first = situation.growths.iter().find(|it| it.set().name == set.name);
-        status.volume_resize = first.map(super::status::of_replaced);
+        status.volume_resize = first.map(status::of_replaced);
     }
     match step {
         Replace::Keep(Keep::Wait(at)) => plan.requeue = plan.requeue.or_sooner(until(observed, at)),

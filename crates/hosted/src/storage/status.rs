@@ -3,7 +3,7 @@
 use api::hosted::VolumeResizeStatus;
 
 use super::growth::Growth;
-use super::replacement::{self};
+use super::replacement;
 use crate::situation::Situation;
 
 pub(crate) fn volume_resize(situation: &Situation<'_>) -> Option<VolumeResizeStatus> {
@@ -17,7 +17,7 @@ pub(crate) fn volume_resize(situation: &Situation<'_>) -> Option<VolumeResizeSta
 }
 
 /// The status that vouches for the record of a StatefulSet which is about to be deleted.
-pub(super) fn of_replaced(growth: &Growth<'_>) -> VolumeResizeStatus {
+pub(crate) fn of_replaced(growth: &Growth<'_>) -> VolumeResizeStatus {
     VolumeResizeStatus { record_digest: Some(replacement::digest(growth.set())), ..of(growth) }
 }
 

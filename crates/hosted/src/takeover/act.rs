@@ -9,8 +9,8 @@ use reconcile::{FieldManager, ObjectId};
 use serde_json::json;
 use takeover::hosted::{self, TAKEN_OVER, TakeOverRecord};
 
-use super::recognition;
 use crate::act::Actor;
+use crate::observed::go_template;
 
 impl Actor<'_> {
     /// Replaces a certificate of Go. An apply would need a second write, to take the fields from Go's field manager.
@@ -41,7 +41,7 @@ impl Actor<'_> {
     /// Deletes Go's CronJob, and then records that.
     pub(crate) async fn end_cron_job(&self) -> anyhow::Result<bool> {
         let Self { hosted, reconcile, observed, .. } = *self;
-        let Some((set, record)) = observed.etcd.as_ref().zip(recognition::record(observed.etcd.as_ref()))
+        let Some((set, record)) = observed.etcd.as_ref().zip(go_template::record(observed.etcd.as_ref()))
         else {
             return Ok(false);
         };

@@ -5,7 +5,6 @@ use k0s::digest;
 use serde_json::json;
 use takeover::hosted::{self, KEPT};
 
-use super::recognition;
 use crate::certificates;
 use crate::desired::Desired;
 use crate::observed::facts::{Object, StatefulSetFact};
@@ -72,7 +71,7 @@ pub fn of_control_plane(observed: &Observed, desired: &Desired<'_>, endpoint: &s
     }
     let is_same = set.annotation(INPUTS) == Some(&inputs(observed, desired, set))
         && set.annotation(ENDPOINT) == Some(endpoint);
-    let former = recognition::record(Some(set)).and_then(|record| record.restart_at);
+    let former = go_template::record(Some(set)).and_then(|record| record.restart_at);
     let has_consent = desired.restart_at().0.is_some_and(|value| Some(value) != former.as_deref());
     match harm(desired).filter(|_| !has_consent) {
         Some(harm) if !is_same || observed.holds_address => Conversion::NeedsConsent(harm),

@@ -3,10 +3,9 @@
 use serde_json::{Value, json};
 use takeover::hosted;
 
-use super::recognition;
 use crate::certificates::of_go;
 use crate::observed::facts::{ConfigMapFact, Object, StatefulSetFact};
-use crate::observed::go_template::{has_go_pods, is_in};
+use crate::observed::go_template::{self, has_go_pods, is_in};
 use crate::observed::{Observed, names};
 use crate::resources::inventory::Part;
 use crate::resources::template::{Template, stays};
@@ -50,12 +49,12 @@ pub fn patch(set: &Object<StatefulSetFact>, replicas: i32) -> Option<Value> {
 
 /// Whether Go's CronJob defragments etcd, so that we must not.
 pub fn has_cron_job(observed: &Observed) -> bool {
-    recognition::record(observed.etcd.as_ref()).is_some_and(|record| record.cron_job.is_some())
+    go_template::record(observed.etcd.as_ref()).is_some_and(|record| record.cron_job.is_some())
 }
 
 /// Whether that ends now. It knows nothing of restarts, and our client Service would select its pods.
 pub fn cron_job_ends(observed: &Observed) -> bool {
-    let settings = recognition::record(observed.etcd.as_ref()).and_then(|record| record.cron_job);
+    let settings = go_template::record(observed.etcd.as_ref()).and_then(|record| record.cron_job);
     let zone = observed.spec.etcd().and_then(|etcd| etcd.defrag_job.as_ref()?.time_zone.as_ref());
     settings.is_some_and(|(schedule, rule)| {
         zone.is_some()

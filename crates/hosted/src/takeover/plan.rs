@@ -179,7 +179,7 @@ fn record(
     Situation { observed, desired, certificates, .. }: &Situation<'_>,
     set: &Object<StatefulSetFact>,
 ) -> TakeOverRecord {
-    let former = recognition::record(Some(set));
+    let former = go_template::record(Some(set));
     let proxy = desired.spec.routing().and(observed.secret(&desired.names.worker_proxy()));
     let cron_job = desired.spec.defragmentation().filter(|_| set.name == desired.names.etcd());
     TakeOverRecord {

@@ -1,11 +1,12 @@
 //! Which clusters are still to be taken over (T-1 to T-4).
 
-use takeover::hosted::{self, StatefulSetShape, TAKEN_OVER, TakeOverBlocker, TakeOverRecord};
+use takeover::hosted::{self, StatefulSetShape, TAKEN_OVER, TakeOverBlocker};
 
 use crate::hosting_cluster::root_owner::root_owner;
+use crate::observed::Observed;
 use crate::observed::facts::{Object, StatefulSetFact};
+use crate::observed::go_template::{self, record};
 use crate::observed::labels::{CLUSTER_UID, FromGo};
-use crate::observed::{Observed, go_template};
 use crate::resources::template::LAYOUT;
 
 /// The StatefulSets of this cluster that Go has managed last, unless the cluster is being deleted.
@@ -56,11 +57,6 @@ fn own_sets(observed: &Observed) -> [Option<&Object<StatefulSetFact>>; 2] {
     let is_own =
         |set: &&Object<StatefulSetFact>| set.cluster.as_ref().is_none_or(|it| *it == observed.metadata.name);
     [&observed.control_plane, &observed.etcd].map(|set| set.as_ref().filter(is_own))
-}
-
-/// The record of the take-over of a StatefulSet.
-pub fn record(set: Option<&Object<StatefulSetFact>>) -> Option<TakeOverRecord> {
-    TakeOverRecord::parse(set?.annotation(TAKEN_OVER)?)
 }
 
 /// What the cluster has from Go, if it has created any of the StatefulSets.

@@ -56,8 +56,10 @@ fn no_layer_imports_from_a_higher_one_and_the_lower_ones_are_pure() {
     let modules = modules();
     // A controller of its own, in few files.
     let of_cluster = modules.code.keys().filter(|it| folder(it) != "join_token_request");
-    let found: BTreeMap<_, _> =
-        of_cluster.map(|it| (it, LAYERS.violations(&modules, it))).filter(|(_, all)| !all.is_empty()).collect();
+    let found: BTreeMap<_, _> = of_cluster
+        .map(|it| (it, LAYERS.violations(&modules, it)))
+        .filter(|(_, all)| !all.is_empty())
+        .collect();
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -67,10 +69,15 @@ fn imports_between_operations_have_no_cycle() {
     let place = |module: &str| OPERATIONS.iter().position(|it| *it == folder(module));
     for module in modules.code.keys() {
         let Some(own) = place(module) else {
-            assert!(!module.contains('/') || SHARED.contains(&folder(module)), "add {module} to the operations");
+            assert!(
+                !module.contains('/') || SHARED.contains(&folder(module)),
+                "add {module} to the operations"
+            );
             continue;
         };
-        backwards.extend(modules.imports(module).into_iter().filter(|it| place(it) > Some(own)).map(|it| (module, it)));
+        backwards.extend(
+            modules.imports(module).into_iter().filter(|it| place(it) > Some(own)).map(|it| (module, it)),
+        );
     }
     assert!(backwards.is_empty(), "{backwards:#?}");
 }

@@ -5,7 +5,25 @@ use std::path::Path;
 
 use testbed::layers::{Layers, Modules};
 
-const LAYERS: Layers = Layers { names: &[&[], &["observe", "act", "gauges"]], rules: 0, pure: 1 };
+const LAYERS: Layers = Layers {
+    names: &[
+        &["observed", "facts", "stored", "action"],
+        &[],
+        &[
+            "/decide",
+            "/takeover",
+            "/plan",
+            "/upkeep",
+            "/messages",
+            "/status",
+            "/etcd/status",
+            "/restore/status",
+        ],
+        &["observe", "act", "gauges"],
+    ],
+    rules: 1,
+    pure: 3,
+};
 
 #[test]
 fn no_layer_imports_from_a_higher_one_and_the_lower_ones_are_pure() {

@@ -1,18 +1,15 @@
 //! The pod that tries a new image, and the record of a missing one. They come and go along with other steps.
 
-use crate::plan::IN_A_MINUTE;
-use crate::proposal::Proposal;
-use crate::proposal::Writes;
-
 use api::reasons::cluster::events;
 use kube::ResourceExt as _;
 use reconcile::{Effect, Event};
 use serde_json::json;
 
 use crate::desired::unpacked::MISSING_IMAGE;
-use crate::plan::{annotate_cluster, until};
+use crate::plan::{IN_A_MINUTE, annotate_cluster, until};
 use crate::preflight::disrupt;
 use crate::preflight::permits::Disruption;
+use crate::proposal::{Proposal, Writes};
 use crate::rollout::image_check::{self, ImageCheck, State};
 use crate::situation::Situation;
 

@@ -1,6 +1,5 @@
 //! How many pods there should be, and which restart next.
 
-use crate::preflight::permits::Blocker;
 use jiff::SignedDuration;
 
 use crate::certificates::of_go::{self, Expiry};
@@ -8,7 +7,7 @@ use crate::nodes::dead;
 use crate::observed::facts::{Object, PodFact};
 use crate::observed::go_template;
 use crate::preflight::mode::Mode;
-use crate::preflight::permits::{Disruption, StatefulSetRole, Urgency};
+use crate::preflight::permits::{Blocker, Disruption, StatefulSetRole, Urgency};
 use crate::resources::script;
 use crate::rollout::restart::{Restart, Rollout};
 use crate::rollout::{surge, window};
