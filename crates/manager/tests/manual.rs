@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
+use std::path::PathBuf;
 
 use anyhow::Result;
 use serde::Deserialize;
@@ -143,10 +144,9 @@ fn is_qualified_name(text: &str) -> bool {
         })
 }
 
-/// The qualified names in the tenant policy, in a shipped class and in the string literals of shipped code.
-/// Most constants are private, so this reads the sources.
-fn names_in_code() -> Result<BTreeSet<String>> {
-    let (mut names, mut paths) = (BTreeSet::new(), vec![manual::file("crates")]);
+/// The text of each file of shipped code, without its tests. Most constants are private, so tests read the sources.
+fn shipped_code() -> Result<Vec<(PathBuf, String)>> {
+    let (mut files, mut paths) = (Vec::new(), vec![manual::file("crates")]);
     while let Some(path) = paths.pop() {
         if ["tests", "tests.rs"].iter().any(|it| path.ends_with(it)) {
             continue;
@@ -154,10 +154,43 @@ fn names_in_code() -> Result<BTreeSet<String>> {
         if path.is_dir() {
             paths.extend(fs::read_dir(path)?.map(|entry| entry.unwrap().path()));
         } else if path.extension().is_some_and(|it| it == "rs") {
-            let text = fs::read_to_string(path)?;
-            let shipped = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
-            names.extend(shipped.split('"').filter(|it| is_qualified_name(it)).map(str::to_owned));
+            let text = fs::read_to_string(&path)?;
+            files.push((path, text.split("#[cfg(test)]\nmod tests {").next().unwrap().to_owned()));
         }
+    }
+    Ok(files)
+}
+
+#[test]
+fn every_record_is_declared_once_and_explained() -> Result<()> {
+    let (files, mut faults) = (shipped_code()?, Vec::new());
+    // The feature record lists stored names of its own, and serde takes only literals.
+    let files = files.iter().filter(|(path, _)| !path.ends_with("features.rs"));
+    let lines: Vec<_> =
+        files.flat_map(|(_, text)| text.split("\n#[test]").next().unwrap().lines()).map(str::trim).collect();
+    for name in names()?.records.iter().filter(|it| it.contains("k0smotron.io/") || it.starts_with("k0s.")) {
+        let literal = format!("{name:?}");
+        let has_it =
+            |line: &str| line.contains(&literal) && !line.starts_with("//") && !line.starts_with("#[serde");
+        let found: Vec<_> = lines.windows(2).filter(|pair| has_it(pair[1])).collect();
+        match found[..] {
+            [] => {}
+            [[comment, constant]] if comment.starts_with("///") && constant.contains("const ") => {}
+            _ => faults.push(format!("{name}: {found:?}")),
+        }
+    }
+    assert!(
+        faults.is_empty(),
+        "declare each as one constant, with its object and format in a doc comment: {faults:#?}"
+    );
+    Ok(())
+}
+
+/// The qualified names in the tenant policy, in a shipped class and in the string literals of shipped code.
+fn names_in_code() -> Result<BTreeSet<String>> {
+    let mut names = BTreeSet::new();
+    for (_, text) in shipped_code()? {
+        names.extend(text.split('"').filter(|it| is_qualified_name(it)).map(str::to_owned));
     }
     let policy = fs::read_to_string(manual::file("install/tenant-policy.yaml"))?;
     let class = fs::read_to_string(manual::file("templates/clusterclass-k0smotron-remote-2.yaml"))?;

@@ -1,5 +1,9 @@
 //! Names that users and other tools see: the finalizer and the annotations.
 
+pub(crate) use api::records::KEY_IN_USE;
+pub(crate) use api::records::SKIP_ETCD_LEAVE;
+pub(crate) use api::records::USED_BY;
+
 /// The finalizer of a RemoteMachine. It stays until the host is clean.
 pub(crate) const FINALIZER: &str = "remotemachine.k0smotron.io/finalizer";
 /// On a RemoteMachine and its PooledRemoteMachine: the fingerprint of the SSH host key that the host has shown first.
@@ -22,8 +26,6 @@ pub(crate) const RETRY_PROVISION: &str = "k0smotron.io/retry-provision";
 /// Set to `true` by the user: use the host whatever is on it. An existing k0s is reset first, with all its data. The
 /// value is then replaced by the present owner of the host, so that a RemoteMachine that gets the host later keeps it.
 pub(crate) const FORCE_PROVISION: &str = "k0smotron.io/force-provision";
-/// On a Machine: its host stays in the etcd cluster when it is cleaned.
-pub(crate) const SKIP_ETCD_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
 /// On a RemoteMachine: the name of the PooledRemoteMachine from which it has its host.
 pub(crate) const POOLED_MACHINE: &str = "k0smotron.io/pooled-machine";
 /// On a PooledRemoteMachine: why its host stays out of the pool. In the status this would not survive `clusterctl move`
@@ -39,9 +41,5 @@ pub(crate) const MARK_CLEAN: &str = "k0smotron.io/mark-clean";
 /// On a PooledRemoteMachine: when a RemoteMachine that could not log in there was deleted. Other hosts are preferred
 /// until one has been bootstrapped there.
 pub(crate) const LAST_FAILURE: &str = "k0smotron.io/last-failure";
-/// Finalizer and label of a Secret that a RemoteMachine needs for its clean-up.
-pub(crate) const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
 /// On a RemoteMachine: a copy of `status.addresses`. Controllers join through them, also after the status was lost.
 pub(crate) const REPORTED_ADDRESSES: &str = "k0smotron.io/reported-addresses";
-/// On a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was restored or moved.
-pub(crate) const USED_BY: &str = "k0smotron.io/used-by";

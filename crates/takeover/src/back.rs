@@ -12,8 +12,7 @@ use crate::preflight::machines::{check_host, has_go_tunnel, is_used_up};
 use crate::preflight::templates::classes_using;
 use crate::preflight::{Code, Entry, Inventory, Key, Report, WITHOUT_CONVERSION};
 
-/// Label and finalizer of SSH key Secrets. Go would never remove the finalizer.
-pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
+pub use api::records::KEY_IN_USE;
 
 /// Judges the way back. If the edits are `to_be_applied`, a running manager blocks, because it would undo them.
 pub fn report(observed: &Inventory, to_be_applied: bool) -> Report {
@@ -168,10 +167,10 @@ fn fill(object: &Value, field: &str, running: &Value, entry: &mut Entry) {
 /// Go would never remove these, and copies a Cluster's annotations into its pods.
 const OUR_ANNOTATIONS: [&str; 5] = [
     cluster_api::names::ANNOTATION_BLOCK_MOVE,
-    "k0smotron.io/hosted-as",
-    "k0smotron.io/served-as",
-    "k0smotron.io/tuned",
-    "k0smotron.io/unpacked-k0s-image",
+    api::records::HOSTED_AS,
+    api::records::SERVED_AS,
+    api::records::TUNED,
+    api::records::UNPACKED_IMAGE,
 ];
 
 fn remove_annotations(object: &Value, entry: &mut Entry) {

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use additions::{
     differences, errors, excuse_additions, expands, is_added_manifest, remove_sans, without_additions,
 };
+pub use api::records::TEMPLATE_LAYOUT as LAYOUT;
 pub use database::other_database;
 pub use fields::with_one_template_owner;
 pub use pending::{pending_in_control_plane, pending_in_etcd};
@@ -23,8 +24,6 @@ pub use shape::{StatefulSetShape, TakeOverBlocker, blocker};
 
 /// Annotation of a StatefulSet that was taken over: a [`TakeOverRecord`]. It stays after the conversion.
 pub const TAKEN_OVER: &str = "k0smotron.io/taken-over";
-/// Annotation of each StatefulSet that we manage: how its pod template was built.
-pub const LAYOUT: &str = "k0smotron.io/template-layout";
 /// The layout of a StatefulSet that still has Go's pod template.
 pub const KEPT: &str = "go";
 /// Annotation of each `k0smotron.io` Cluster that Go creates for a K0smotronControlPlane.

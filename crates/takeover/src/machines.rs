@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 /// On a K0sControlPlane, by users: take it over in the middle of a change, and finish that.
 pub const FORCE: &str = "k0smotron.io/take-over-now";
 /// The `k0sConfigSpec` from which a Machine was created. Go compares it, so a take-over never rewrites it.
-const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
+pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
 /// Go writes neither of these.
-const OURS: [&str; 2] = ["k0s.controlplane.cluster.x-k8s.io/k0s-config-hash", "k0smotron.io/created-from"];
+const OURS: [&str; 2] = [api::records::CONFIG_HASH, api::records::CREATED_FROM];
 
 fn annotation<'a>(meta: &'a ObjectMeta, key: &str) -> Option<&'a str> {
     meta.annotations.as_ref()?.get(key).map(String::as_str)

@@ -14,6 +14,10 @@ use serde_json::{Value, json};
 
 use crate::cluster::WorkloadCluster;
 
+/// As a label of a binding in a workload cluster it has the holder. As an annotation of a ServiceAccount it has the grant, which
+/// must be known even after the binding was deleted with its namespace.
+pub const PERSONAL_ACCESS: &str = "k0smotron.io/access";
+
 /// The match condition that turns a webhook or a policy off meanwhile. No webhook in the copy has a pod that could answer.
 const OFF: &str = "k0smotron-copy";
 /// Annotation of a token Secret: when the token of the original was removed from it.
@@ -42,7 +46,7 @@ impl WorkloadCluster {
         ca: &[u8],
     ) -> Result<bool> {
         self.switch_admission(false).await?;
-        let personal = || ListParams::default().labels("k0smotron.io/access");
+        let personal = || ListParams::default().labels(PERSONAL_ACCESS);
         let is_old = |it: &ObjectMeta| it.creation_timestamp.as_ref().is_none_or(|time| time.0 < copied_at);
         for (kind, which) in [
             (kind::<Secret>(), with_fields("type=bootstrap.kubernetes.io/token")),

@@ -48,6 +48,7 @@ pub use cluster::WorkloadCluster;
 pub use clusters::WorkloadClusters;
 pub use content::{ContentDigests, REFERENCED_CONTENT};
 pub use controllers::MOST_TARGETS;
+pub use copy::PERSONAL_ACCESS;
 pub use from_go::kept_tunnel;
 pub use handshake::{Handshake, handshake};
 pub use hosting::{HostingAccess, ProbeFailure};

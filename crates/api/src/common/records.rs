@@ -1,5 +1,5 @@
-//! What the controllers of K0sControlPlane, K0sControllerConfig and RemoteMachine record for each other. Annotations
-//! and objects are used for that, because `clusterctl move` drops the status.
+//! The annotations and labels that several crates read, and what controllers record in them for each other. The status
+//! cannot hold that, because `clusterctl move` drops it.
 
 pub mod adoption;
 pub mod founder;
@@ -38,7 +38,42 @@ pub const KEPT_RANGES: &str = "k0smotron.io/kept-ranges";
 pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 /// On the PVCs of a hosted database, and on the ConfigMap that names their owner to the pods: a [`DataMark`] as JSON.
 pub const DATA_MARK: &str = "k0smotron.io/data-mark";
-
+/// Annotation of the Secret: the other namespaces that may use it, separated by commas.
+pub const ALLOW_USE_FROM: &str = "k0smotron.io/allow-use-from";
+/// Label on the Machine of a k0s controller that runs a kubelet.
+pub const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
+/// On a Machine: identifies the spec and the Cluster from which it was created.
+pub const CREATED_FROM: &str = "k0smotron.io/created-from";
+/// On a Machine: the digest of what is compared of that.
+pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash";
+/// Annotation of a Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the record, because
+/// without it the data would look empty.
+pub const ETCD_PREFIX: &str = "k0smotron.io/etcd-prefix";
+/// The finalizer of a Cluster.
+pub const HOSTED_FINALIZER: &str = "k0smotron.io/finalizer";
+/// Annotation of a Cluster: the uid in the label of its root owner.
+pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
+/// Annotation on the Secret with the data: the id of the token in it. Ids are public.
+pub const JOIN_TOKEN_ID: &str = "k0smotron.io/join-token-id";
+/// Finalizer and label of a Secret that a RemoteMachine needs for its clean-up.
+pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
+/// The annotation: `<name>/<uid>/<uid of a pod>`. The name keeps it from applying to a copy of the manifest.
+pub const SERVED_AS: &str = "k0smotron.io/served-as";
+/// On a Machine, by users: release it without asking its member to leave.
+pub const SKIP_ETCD_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
+/// The label of the Jobs that take and restore Snapshots, and of their pods. They do not name their cluster.
+pub const SNAPSHOT_JOB: &str = "k0smotron.io/snapshot-job";
+/// Annotations of the Deployment: digests of what users have decided, and of what a release has made of that.
+pub const TEMPLATE_INPUTS: &str = "k0smotron.io/template-inputs";
+/// Annotation: the layout of the template, a name for the way in which a release builds it.
+pub const TEMPLATE_LAYOUT: &str = "k0smotron.io/template-layout";
+/// Annotation of a Cluster: `true` selects the tuned start script. It is recorded together with the image of a new cluster.
+pub const TUNED: &str = "k0smotron.io/tuned";
+/// Annotation of a Cluster: the repository that was chosen when it was new. Unlike the StatefulSet, it is in every backup
+/// and travels with a move.
+pub const UNPACKED_IMAGE: &str = "k0smotron.io/unpacked-k0s-image";
+/// On a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was restored or moved.
+pub const USED_BY: &str = "k0smotron.io/used-by";
 /// On the pod template of a hosted control plane or its etcd, and so on its pods: the image before admission has changed it.
 pub const IMAGE: &str = "k0smotron.io/image";
 

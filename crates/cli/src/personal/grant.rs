@@ -5,14 +5,12 @@ use std::fmt;
 use anyhow::{Result, ensure};
 use cluster_api::names::{LABEL_LIMIT, is_dns_label};
 use serde_json::{Value, json};
+use workload::PERSONAL_ACCESS as ACCESS;
 
 use crate::object::{items, label, text};
 
 /// The namespace of the ServiceAccounts.
 pub const ACCOUNTS: &str = "k0smotron-access";
-/// As a label of a binding it has the holder. As an annotation of a ServiceAccount it has the grant, which must be known even
-/// after the binding was deleted with its namespace.
-const ACCESS: &str = "k0smotron.io/access";
 pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 /// The API server issues no shorter tokens.
 const FEWEST_SECONDS: u32 = 600;

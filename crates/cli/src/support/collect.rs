@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use api::records::SNAPSHOT_JOB;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use futures::{StreamExt as _, future, stream};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
@@ -17,8 +18,6 @@ use crate::management::{Management, kind, our_kind};
 use crate::object::{WORKER, containers, label, name, text, uid};
 use crate::output;
 
-/// The label of the Jobs that take and restore Snapshots, and of their pods. They do not name their cluster.
-const SNAPSHOT_JOB: &str = "k0smotron.io/snapshot-job";
 const LINES_OF_A_LOG: i64 = 10_000;
 const LOGS_AT_ONCE: usize = 8;
 

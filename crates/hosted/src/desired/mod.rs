@@ -287,7 +287,11 @@ impl<'a> Desired<'a> {
     /// The value of the annotation that asks for a restart of the control plane pods, and the one for the etcd pods. A
     /// new value, whatever it is, restarts them.
     pub(crate) fn restart_at(&self) -> (Option<&str>, Option<&str>) {
-        let value = self.metadata.annotations.get("k0smotron.io/restart-at").map_or("", |value| value.trim());
+        let value = self
+            .metadata
+            .annotations
+            .get(crate::observed::labels::RESTART_AT)
+            .map_or("", |value| value.trim());
         match value.strip_prefix("etcd/") {
             Some(etcd) => (None, Some(etcd)),
             None => (Some(value).filter(|value| !value.is_empty()), None),

@@ -2,8 +2,7 @@
 
 use crate::observed::labels::ClusterMetadata;
 
-/// Annotation of a Cluster: `true` selects the tuned start script. It is recorded together with the image of a new cluster.
-pub const TUNED: &str = "k0smotron.io/tuned";
+pub use api::records::TUNED;
 
 impl ClusterMetadata {
     /// Whether [`TUNED`] is on.

@@ -6,9 +6,7 @@ use k0s::Version;
 use super::{Operator, Running};
 use crate::observed::labels::ClusterMetadata;
 
-/// Annotation of a Cluster: the repository that was chosen when it was new. Unlike the StatefulSet, it is in every backup
-/// and travels with a move.
-pub const UNPACKED_IMAGE: &str = "k0smotron.io/unpacked-k0s-image";
+pub use api::records::UNPACKED_IMAGE;
 
 /// Annotation of a Cluster: the last image of that repository that could not be pulled. The official one takes its place.
 pub const MISSING_IMAGE: &str = "k0smotron.io/missing-k0s-image";

@@ -8,8 +8,7 @@ use crate::observed::Observed;
 use crate::observed::facts::{ConfigMapFact, Object};
 use crate::observed::labels::CLUSTER_UID;
 
-/// Annotation of a Cluster: the uid in the label of its root owner.
-pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
+pub use api::records::HOSTED_AS;
 
 /// Annotation by users: the uid of the Cluster whose control plane this one takes over, or that of a root owner
 /// without the label.

@@ -19,6 +19,9 @@ use super::facts::ClusterToken;
 use super::observe::Observed;
 use super::token::{COMPONENT, ID_ANNOTATION, INPUTS_ANNOTATION, REQUEST_LABEL, description};
 
+/// Label of the Secret with a join token: `controller` or `worker`.
+const ROLE: &str = "k0smotron.io/role";
+
 /// The longest value of a label. A longer name is left out.
 const LABEL_LENGTH: usize = 63;
 
@@ -132,8 +135,8 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
         .collect();
     labels.extend([
         (LABEL_CLUSTER_NAME, &*cluster),
-        ("k0smotron.io/cluster", &*cluster),
-        ("k0smotron.io/role", if request.role() == Role::Controller { "controller" } else { "worker" }),
+        (super::token::CLUSTER, &*cluster),
+        (ROLE, if request.role() == Role::Controller { "controller" } else { "worker" }),
         COMPONENT,
     ]);
     if request.name.len() <= LABEL_LENGTH {

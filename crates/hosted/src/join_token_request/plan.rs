@@ -194,7 +194,7 @@ fn attach_to_cluster(observed: &Observed) -> Effect<Action> {
     if request.namespace == cluster.namespace {
         object.metadata.owner_references = Some(vec![controller::<HostedCluster>(cluster.name, uid)]);
     } else {
-        object.metadata.labels = Some([("k0smotron.io/cluster-uid".to_owned(), uid)].into());
+        object.metadata.labels = Some([(api::records::CLUSTER_UID.to_owned(), uid)].into());
     }
     Effect::apply(object)
 }

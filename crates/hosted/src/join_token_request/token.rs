@@ -7,10 +7,13 @@ use workload::TokenSecret;
 
 use super::facts::{RequestFacts, cluster_key};
 
+pub use api::records::JOIN_TOKEN_ID as ID_ANNOTATION;
+
+/// Label of the Secret with a join token: the name of its cluster.
+pub const CLUSTER: &str = "k0smotron.io/cluster";
+
 /// `status.expiresAt` of a token that never expires.
 pub const NEVER: &str = "never";
-/// Annotation on the Secret: the id of the token in it.
-pub const ID_ANNOTATION: &str = "k0smotron.io/join-token-id";
 /// Annotation on the Secret: the digest of the token, and of the server and the CA in it.
 pub const INPUTS_ANNOTATION: &str = "k0smotron.io/join-token-inputs";
 

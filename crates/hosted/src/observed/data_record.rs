@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 
 use super::labels::ClusterMetadata;
 
-/// Annotation of a Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the record, because
-/// without it the data would look empty.
-pub const ETCD_PREFIX: &str = "k0smotron.io/etcd-prefix";
+pub use api::records::ETCD_PREFIX;
+
 /// Annotation of a Cluster: how often `spec.restore` was carried out. It repeats the record, so that no confirmation
 /// counts twice if that is lost.
 pub const RESTORES: &str = "k0smotron.io/restores";

@@ -11,11 +11,16 @@ use serde_json::{Value, json};
 use super::names::Names;
 
 pub use api::records::CLUSTER_UID;
+pub(crate) use api::records::HOSTED_FINALIZER as FINALIZER;
+
+/// Annotation of a Cluster, by users, and of its pod templates: any text, whose change restarts the pods.
+pub(crate) const RESTART_AT: &str = "k0smotron.io/restart-at";
+
+/// Annotation of a Cluster, by users: the id or the name of the etcd member to replace.
+pub(crate) const REPLACE_MEMBER: &str = "k0smotron.io/replace-etcd-member";
 
 /// The prefix of all labels and annotations of k0smotron.
 pub(crate) const OURS: &str = "k0smotron.io/";
-/// The finalizer of a Cluster.
-pub(crate) const FINALIZER: &str = "k0smotron.io/finalizer";
 /// Label: what an object is for.
 pub(crate) const COMPONENT: &str = "app.kubernetes.io/component";
 /// Selects every object of hosted control planes. Users cannot override this label.

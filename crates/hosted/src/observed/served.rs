@@ -6,8 +6,10 @@ use sha2::{Digest as _, Sha256};
 
 use super::labels::ClusterMetadata;
 
-/// The annotation: `<name>/<uid>/<uid of a pod>`. The name keeps it from applying to a copy of the manifest.
-pub const SERVED_AS: &str = "k0smotron.io/served-as";
+pub use api::records::SERVED_AS;
+
+/// Annotation of a Cluster, by users: `true` lets it start on the PVCs of a deleted cluster of its name.
+const REUSE_VOLUMES: &str = "k0smotron.io/reuse-volumes";
 
 /// What the annotation says.
 #[derive(Clone, Copy)]
@@ -31,7 +33,7 @@ impl ClusterMetadata {
 
     /// Whether a user lets it start on the volumes of a former cluster of its name.
     pub(crate) fn reuses_volumes(&self) -> bool {
-        self.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true")
+        self.annotations.get(REUSE_VOLUMES).is_some_and(|value| value == "true")
     }
 
     /// The value of the annotation for this pod.

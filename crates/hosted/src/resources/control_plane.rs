@@ -152,7 +152,7 @@ pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secre
     let mut template = clean(json!({
         "metadata": {
             "labels": desired.metadata.control_plane_pod(),
-            "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
+            "annotations": restart_at.map(|value| json!({(crate::observed::labels::RESTART_AT): value})),
         },
         "spec": {
             "automountServiceAccountToken": false,

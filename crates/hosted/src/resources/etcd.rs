@@ -118,7 +118,7 @@ pub fn template(desired: &Desired<'_>) -> Value {
     let mut template = clean(json!({
         "metadata": {
             "labels": desired.metadata.etcd_pod(),
-            "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
+            "annotations": restart_at.map(|value| json!({(crate::observed::labels::RESTART_AT): value})),
         },
         "spec": {
             "automountServiceAccountToken": false,

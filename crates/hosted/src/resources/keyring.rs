@@ -7,8 +7,7 @@ use serde_json::{Value, json};
 use super::control_plane::MODE_PUBLIC;
 use crate::desired::Desired;
 
-/// Annotation of a pod: the names of its keys.
-pub const KEYS: &str = "k0smotron.io/encryption-keys";
+pub use workload::keys::on_host::ENCRYPTION_KEYS as KEYS;
 
 pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
     let Some(fingerprint) = &desired.keys else { return };

@@ -11,6 +11,9 @@ use super::manifests::yaml;
 use crate::desired::Desired;
 use crate::observed::labels::{Component, clean};
 
+/// Annotation of the control plane's pod template: the digest of the patches for the configuration of monitoring.
+const PATCHES: &str = "k0smotron.io/monitoring-patches";
+
 const CONFIG: &str = "/etc/k0smotron/monitoring";
 const CERTIFICATE: &str = "/run/k0smotron/metrics";
 const ETCD_CLIENT: &str = "/run/k0smotron/etcd";
@@ -148,7 +151,7 @@ pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
         "prometheus.io/port": METRICS_PORT.to_string(),
         "prometheus.io/path": "/metrics",
         // Both read their configuration only at their start.
-        "k0smotron.io/monitoring-patches": customise::digest(desired, &[customise::MONITORING]),
+        PATCHES: customise::digest(desired, &[customise::MONITORING]),
     }));
     json_patch::merge(&mut template["metadata"]["annotations"], &annotations);
 }

@@ -12,10 +12,9 @@ use takeover::hosted::KEPT;
 
 use crate::observed::facts::{Object, PodFact, StatefulSetFact};
 
-/// Annotation: digest of what the template was built from, see [`super::inputs`].
-pub const INPUTS: &str = "k0smotron.io/template-inputs";
-/// Annotation: the layout of the template, a name for the way in which a release builds it.
-pub const LAYOUT: &str = "k0smotron.io/template-layout";
+pub use api::records::TEMPLATE_INPUTS as INPUTS;
+pub use api::records::TEMPLATE_LAYOUT as LAYOUT;
+
 /// Annotation: digest of the certificates of the CAs that the pods trust.
 pub const TRUSTED_CAS: &str = "k0smotron.io/authorities";
 /// Annotation: the value of [`TRUSTED_CAS`], followed by the digest of each of those CAs.

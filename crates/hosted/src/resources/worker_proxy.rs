@@ -19,6 +19,9 @@ use workload::KUBE_SYSTEM;
 use super::manifests::{documents, file_name};
 use crate::desired::Desired;
 
+/// Annotation of the proxy's pod template: a digest that changes when its pods must restart.
+const REVISION: &str = "k0smotron.io/revision";
+
 const NAME: &str = "k0smotron-haproxy";
 /// Its port on each worker.
 const PORT: u16 = 7443;
@@ -199,7 +202,7 @@ frontend ready
 
 /// The DaemonSet with the key. `revision` restarts it, as HAProxy reads its files only once.
 fn proxy(desired: &Desired<'_>, routing: &Routing<'_>, revision: &str) -> Value {
-    let mut set = daemon_set(desired, routing, KUBE_SYSTEM, &json!({"k0smotron.io/revision": revision}));
+    let mut set = daemon_set(desired, routing, KUBE_SYSTEM, &json!({REVISION: revision}));
     let pod = &mut set["spec"]["template"]["spec"];
     pod["volumes"] = json!([
         {"name": "config", "configMap": {"name": format!("{NAME}-config")}},

@@ -212,7 +212,7 @@ fn digest(template: &Template) -> String {
 }
 
 fn restart(template: &Template) -> &Value {
-    &template.body["metadata"]["annotations"]["k0smotron.io/restart-at"]
+    &template.body["metadata"]["annotations"][crate::observed::labels::RESTART_AT]
 }
 
 fn without_records(mut template: Template) -> Template {

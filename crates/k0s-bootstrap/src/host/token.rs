@@ -7,6 +7,8 @@ use k0s::Role;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+pub use api::records::JOIN_TOKEN_ID as ID_ANNOTATION;
+
 /// How long a token is valid if it is not extended: long enough for a slow cloud to boot a host, and short enough that
 /// a token that somebody finds later is useless (C-34).
 pub const VALIDITY: SignedDuration = SignedDuration::from_hours(1);
@@ -18,9 +20,6 @@ pub const EXTEND_BELOW: SignedDuration = SignedDuration::from_mins(30);
 /// How long the token of a MachinePool outlasts its data. The AWS provider reads that data only every ten minutes, and a
 /// host that it launches just before must still boot.
 pub const OVERLAP: SignedDuration = SignedDuration::from_mins(30);
-
-/// Annotation on the Secret with the data: the id of the token in it. Ids are public.
-pub const ID_ANNOTATION: &str = "k0smotron.io/join-token-id";
 
 /// Annotation on the Secret with the data: when the token expires (RFC 3339), or [`REMOVED`].
 pub const EXPIRES_ANNOTATION: &str = "k0smotron.io/join-token-expires";

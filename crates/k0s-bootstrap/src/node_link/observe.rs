@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::reasons::machine::node_linked;
+use api::records::WORKER_ENABLED;
 use cluster_api::{Cluster, Machine, MachinePool, machine_pool_owner};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -77,8 +78,6 @@ pub struct MachineFacts {
 /// The kinds of bootstrap configs whose Machines we link. All RemoteMachines are linked too.
 const CONFIG_KINDS: [&str; 2] = ["K0sControllerConfig", "K0sWorkerConfig"];
 const CONFIG_GROUP: &str = "bootstrap.cluster.x-k8s.io";
-/// Label on the Machine of a k0s controller that runs a kubelet.
-const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
 
 impl MachineFacts {
     pub(super) fn new(machine: &Machine, cluster: Option<&Cluster>, pool: Option<&MachinePool>) -> Self {

@@ -8,6 +8,11 @@ use jiff::Timestamp;
 use membership::{JoinRecord, Remediation};
 use serde_json::{Value, json};
 
+pub use api::records::CONFIG_HASH;
+pub use api::records::CREATED_FROM;
+pub use api::records::SKIP_ETCD_LEAVE as SKIP_LEAVE;
+pub use takeover::machines::CONFIG;
+
 /// On the control plane: `<name>@<generation>` of the Machine that is being created.
 pub const CREATING: &str = "k0smotron.io/creating";
 /// On the control plane: `<name>=<address>,...` of Machines that were released without having joined.
@@ -30,8 +35,6 @@ pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
 pub const AUDIT_RULES: &str = "k0smotron.io/audit-rules";
 /// On a Machine: since when its controller has been dead, or its infrastructure machine gone.
 pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
-/// On a Machine: identifies the spec and the Cluster from which it was created.
-pub const CREATED_FROM: &str = "k0smotron.io/created-from";
 /// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. A control plane whose
 /// stored Machines lack it gets neither (I-21).
 pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
@@ -39,18 +42,12 @@ pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
 pub const FORMER_ENDPOINT: &str = "k0smotron.io/former-endpoint";
 /// On a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
-/// On a Machine, by users: release it without asking its member to leave.
-pub const SKIP_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
 /// On a Machine, by users: its uid, which confirms that even if it is the last controller.
 pub const DISCARD: &str = "k0smotron.io/discard-last-controller";
 /// On a Machine: the digest of the user's node-local configuration for which it needs no change.
 pub const NODE_LOCAL_CONFIG: &str = "k0smotron.io/node-local-config";
 /// On a Machine that was due when a manager first saw it: its certificates are not renewed before this time.
 pub const RENEWAL_NOT_BEFORE: &str = "k0smotron.io/renewal-not-before";
-/// On a Machine: its `k0sConfigSpec` as JSON, by which the Go implementation would take it over.
-pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
-/// On a Machine: the digest of what is compared of that.
-pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash";
 /// On a Machine: the metadata and settings that it got from `machineTemplate`, as JSON.
 pub const TEMPLATE: &str = "k0smotron.io/machine-template";
 /// On a Machine: its storage and network, which its successors must have too, as JSON.

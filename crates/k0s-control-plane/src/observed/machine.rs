@@ -20,8 +20,7 @@ use reconcile::{Entry, ObjectId};
 use super::annotations;
 use super::kept::{Config, Infrastructure};
 
-/// The label of a Machine whose controller also runs a kubelet.
-pub const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
+pub use api::records::WORKER_ENABLED;
 
 /// A Machine of the control plane. What it refers to is `None` if that is missing or cannot be read.
 #[derive(Clone)]

@@ -17,6 +17,11 @@ use super::{
 };
 use crate::observed::Observed;
 
+pub(crate) use api::records::TEMPLATE_INPUTS as INPUTS;
+
+/// Annotation of the server's pod template: the digest of its settings and credentials, so that a change restarts it.
+const CONFIG_HASH: &str = "k0smotron.io/config-hash";
+
 const DIRECTORY: &str = "/etc/frp";
 const FILE: &str = "frps.json";
 /// The keys of the credentials that the server gets.
@@ -44,8 +49,7 @@ fn settings() -> Value {
     })
 }
 
-/// Annotations of the Deployment: digests of what users have decided, and of what a release has made of that.
-pub(crate) const INPUTS: &str = "k0smotron.io/template-inputs";
+/// Annotation of the server's Deployment: the digest of its pod template.
 const OUTPUT: &str = "k0smotron.io/template-output";
 
 /// None if another release has made them from the same inputs. An upgrade of the manager would otherwise restart all
@@ -100,7 +104,7 @@ fn deployment(observed: &Observed, tunnel: &Tunneling, record: &TunnelRecord) ->
         "template": {
             "metadata": {
                 "labels": labels(observed),
-                "annotations": {"k0smotron.io/config-hash": k0s::digest(&json!([settings(), record.credentials]))},
+                "annotations": {CONFIG_HASH: k0s::digest(&json!([settings(), record.credentials]))},
             },
             "spec": {
                 "automountServiceAccountToken": false,

@@ -21,6 +21,9 @@ use super::restore::MachineFact;
 use super::take_over::{self, GoFacts};
 use super::{ControlPlanes, KIND};
 
+/// Annotation of a Cluster, by users: the host name or IP address of its API.
+const EXTERNAL_ADDRESS: &str = "k0smotron.io/external-address";
+
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
 
@@ -293,10 +296,7 @@ async fn cluster(
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
         id: entry.annotation(api::records::CLUSTER_ID).map(str::to_owned),
-        external_address: entry
-            .annotation("k0smotron.io/external-address")
-            .filter(|it| !it.is_empty())
-            .map(str::to_owned),
+        external_address: entry.annotation(EXTERNAL_ADDRESS).filter(|it| !it.is_empty()).map(str::to_owned),
         awaits_api: api::first_answer::awaited(&entry.fact, reconcile.now),
         exists: true,
         deleting: entry.deleting(),

@@ -17,7 +17,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     let name = |part: &str| format!("k0smotron-snapshot-before-deletion-{part}{}", bundle.suffix());
     let mut all = Vec::from(hold(
         &name("hosted"),
-        ("k0smotron.io", "Cluster", "k0smotron.io/finalizer"),
+        ("k0smotron.io", "Cluster", api::records::HOSTED_FINALIZER),
         &[("apps", "statefulsets"), ("networking.k8s.io", "networkpolicies")],
     ));
     if bundle.serves_cluster_api() {

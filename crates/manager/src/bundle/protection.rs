@@ -4,14 +4,12 @@
 //! namespace of the request as `params`, and judge what belongs to it. In a namespace without one, the API server evaluates
 //! no expression.
 
+use api::records::USED_BY;
 use api::time_to_live::DELETION_PROTECTION as LABEL;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use serde_json::{Value, json};
 
 use super::{Bundle, mistakes};
-
-/// On a PooledRemoteMachine; it begins with the name of its RemoteMachine.
-const USED_BY: &str = "k0smotron.io/used-by";
 
 const CLUSTER_API_GROUPS: [&str; 5] = [
     "cluster.x-k8s.io",

@@ -38,6 +38,7 @@ pub trait Scheduled: ControlPlane {
 impl Scheduled for HostedCluster {
     const CONTROLLER: &'static str = "hosted-backup-schedule";
     const RELEASERS: [&'static str; 2] = ["hosted-backup-secret", "hosted-backup-account"];
+    /// Finalizer of the Secrets that the backup of a hosted control plane refers to.
     const IN_USE: &'static str = "k0smotron.io/hosted-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-hosted-backup");
 }
@@ -45,6 +46,7 @@ impl Scheduled for HostedCluster {
 impl Scheduled for K0sControlPlane {
     const CONTROLLER: &'static str = "k0scontrolplane-backup-schedule";
     const RELEASERS: [&'static str; 2] = ["k0scontrolplane-backup-secret", "k0scontrolplane-backup-account"];
+    /// Finalizer of the Secrets that the backup of a K0sControlPlane refers to.
     const IN_USE: &'static str = "k0smotron.io/machines-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-machines-backup");
 }

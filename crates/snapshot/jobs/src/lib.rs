@@ -11,13 +11,11 @@ mod request;
 mod tests;
 mod work;
 
+pub use api::records::SNAPSHOT_JOB as LABEL;
 pub use outcome::{JobFacts, Outcome, PodFacts, outcome};
 pub use placement::Placement;
 pub use request::{Objects, Request, job_name};
 pub use work::{File, Source, Volume, Work};
-
-/// Every Job, its pod and its Secret have this label, with the value `true`.
-pub const LABEL: &str = "k0smotron.io/snapshot-job";
 
 /// Annotation of a Job: what the namespace has had against its pod in a dry run.
 const REFUSAL: &str = "k0smotron.io/pod-refusal";

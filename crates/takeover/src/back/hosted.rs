@@ -9,6 +9,9 @@ use crate::preflight::hosted::{Hosted, check_hosting, is_converted};
 use crate::preflight::inventory::{annotation, is_deleting, list, members, name, owner, text};
 use crate::preflight::{Code, Entry, Inventory, Key};
 
+/// Annotation of a StatefulSet, by the Go implementation: the digest of what it has applied last.
+const GO_HASH: &str = "k0smotron.io/statefulset-hash";
+
 const CHOOSE_A_TIME: &str = "go back at a time when a restart suits you";
 const REPLACE: &str = "move its workloads to another cluster, and delete this one";
 
@@ -30,7 +33,7 @@ pub(super) fn cluster(observed: &Inventory, cluster: &Value, entry: &mut Entry) 
     }
 
     if let Some(prefix) =
-        annotation(cluster, "k0smotron.io/etcd-prefix").filter(|it| !["", name(cluster)].contains(it))
+        annotation(cluster, api::records::ETCD_PREFIX).filter(|it| !["", name(cluster)].contains(it))
     {
         entry.add(
             Code::UnsupportedByGo,
@@ -126,7 +129,7 @@ fn converted(set: &Value, entry: &mut Entry) {
     // Go writes its template only if its hash differs, and leaves the strategy alone, so the pods would never follow.
     if spec["updateStrategy"]["type"] == "OnDelete" {
         let patch = json!({
-            "metadata": {"annotations": {"k0smotron.io/statefulset-hash": null}},
+            "metadata": {"annotations": {GO_HASH: null}},
             "spec": {"updateStrategy": {"type": "RollingUpdate"}},
         });
         entry.edit(set, format!("set StatefulSet {} to RollingUpdate", name(set)), patch);

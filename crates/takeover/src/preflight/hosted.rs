@@ -14,8 +14,9 @@ use super::inventory::{annotation, is_deleting, list, name, namespace, owner, te
 use super::{CAPI_CLUSTER, Code, Entry, HostingProblem, Inventory, Key};
 use crate::hosted::{self as go, KEPT, LAYOUT, StatefulSetShape, TakeOverBlocker};
 
+pub(super) use api::records::ALLOW_USE_FROM as GRANT;
+
 pub(super) const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
-pub(super) const GRANT: &str = "k0smotron.io/allow-use-from";
 
 /// A `k0smotron.io` Cluster with its StatefulSets, which are null if they do not exist.
 pub(crate) struct Hosted<'a> {

@@ -13,6 +13,9 @@ use super::objects::{ControlNode, EtcdMember, Kind, Lease, US};
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
 
+/// Annotation of a ControlNode: `true` if its host should leave etcd when it shuts down.
+const LEAVE: &str = "k0smotron.io/leave";
+
 /// On an EtcdMember: when it was asked to leave.
 const MARKED_TO_LEAVE_AT: &str = "k0smotron.io/marked-to-leave-at";
 
@@ -68,8 +71,7 @@ impl WorkloadCluster {
 
     /// Makes the host of a controller leave etcd when it shuts down, for versions of k0s without EtcdMembers.
     pub async fn signal_leave(&self, node: &ControlNodeFact) -> Reach<()> {
-        let change =
-            json!({ "metadata": { "uid": node.uid, "annotations": { "k0smotron.io/leave": "true" } } });
+        let change = json!({ "metadata": { "uid": node.uid, "annotations": { LEAVE: "true" } } });
         let what = format!("annotate ControlNode {}", node.name);
         self.ask(&what, |client| patch::<ControlNode>(client, &node.name, change)).await
     }

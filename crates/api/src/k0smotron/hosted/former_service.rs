@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::{HostedControlPlaneSpec, ServiceType};
 
+/// How the annotations of a Cluster begin that hold a field of the former Service as JSON. Its name follows.
 const PREFIX: &str = "k0smotron.io/conversion-dropped-service.";
 /// The API server stores no longer annotations, but anybody can send them to the webhook.
 const LONGEST: usize = 256 * 1024;

@@ -61,7 +61,7 @@ impl Membership {
             replace: observed
                 .metadata
                 .annotations
-                .get("k0smotron.io/replace-etcd-member")
+                .get(crate::observed::labels::REPLACE_MEMBER)
                 .filter(|name| !name.is_empty())
                 .cloned(),
             leaving: only_copy::leaving(observed).cloned(),

@@ -1,14 +1,12 @@
 //! Who may use the kubeconfig of a hosting cluster (H-49).
 
 use api::hosted::KubeconfigRef;
+use api::records::ALLOW_USE_FROM as GRANT;
 use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 
 use crate::hosting_cluster::facts::{Hosting, Problem};
-
-/// Annotation of the Secret: the other namespaces that may use it, separated by commas.
-const GRANT: &str = "k0smotron.io/allow-use-from";
 
 /// The kubeconfig in a Secret. `guest` is the namespace that needs a grant, if one does; without the grant it does not
 /// learn whether the Secret exists.

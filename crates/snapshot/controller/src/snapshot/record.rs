@@ -12,6 +12,7 @@ use kube::{Resource as _, ResourceExt as _};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+/// Label of the objects that hold the record of a Snapshot.
 pub const LABEL: &str = "k0smotron.io/snapshot-record";
 /// The key in the Secret with `sealedKeys`, which the cache leaves out.
 pub const SEALED_KEYS: &str = "sealedKeys";
