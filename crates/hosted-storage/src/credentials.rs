@@ -66,16 +66,16 @@ pub async fn read_credentials(
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Source {
-    /// None is needed.
+    /// The database needs no credentials.
     #[default]
     None,
-    /// Their digest.
+    /// The digest of the credentials.
     Known(String),
-    /// The same for a NATS server.
+    /// The digest of a data source that names a NATS server.
     Nats(String),
-    /// The same for a data source that names no server, so that the data is somewhere in the pod.
+    /// The digest of a data source that names no server, so that the data is somewhere in the pod.
     InPod(String),
-    /// Why it is not known.
+    /// Why the credentials are not known.
     Missing(String),
 }
 
@@ -91,7 +91,6 @@ pub enum Credentials {
 }
 
 impl Source {
-    /// Their digest, if they are known.
     pub fn digest(&self) -> Option<&str> {
         if let Self::Known(digest) | Self::Nats(digest) | Self::InPod(digest) = self {
             Some(digest)
@@ -100,7 +99,7 @@ impl Source {
         }
     }
 
-    /// Why they are not known.
+    /// Why the credentials are not known.
     pub fn missing(&self) -> Option<&str> {
         if let Self::Missing(why) = self { Some(why) } else { None }
     }

@@ -24,9 +24,9 @@ pub enum Storage<'a> {
     EmbeddedNats,
     /// kine with a database on the data volume.
     InPod {
-        /// Where that volume is.
+        /// Where the data volume is.
         volume: Location,
-        /// A data source of the user says so.
+        /// A data source of the user puts the database on the data volume.
         by_source: bool,
     },
     /// The data source cannot be read, so each answer is the cautious one.
@@ -44,12 +44,11 @@ pub enum Location {
     Claims,
     /// A database of the user.
     External,
-    /// Any of these.
+    /// The data may be in any of the other locations.
     Unknown,
 }
 
 impl<'a> Storage<'a> {
-    /// Resolves it.
     pub fn of(spec: &'a HostedControlPlaneSpec, source: &Source) -> Self {
         let volume = match spec.persistence_type() {
             PersistenceType::EmptyDir | PersistenceType::Unknown(_) => Location::Pod,
@@ -67,7 +66,6 @@ impl<'a> Storage<'a> {
         }
     }
 
-    /// Where the data is.
     pub fn location(self) -> Location {
         match self {
             Self::ManagedEtcd | Self::EmbeddedNats => Location::Claims,

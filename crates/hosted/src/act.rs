@@ -29,7 +29,7 @@ pub(crate) struct Actor<'a> {
     pub situation: &'a Situation<'a>,
 }
 
-/// Does it; `true` if that changed something.
+/// Carries out an action, and returns whether that changed something.
 pub(crate) async fn act(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,

@@ -5,7 +5,6 @@ use api::hosted::{CertificateType, DynamicConfigStatus};
 use crate::certificates::facts::EtcdCertificate;
 use crate::restore::phases::DesiredJob;
 
-/// One such act.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Generate CAs and issue certificates of etcd, each into its Secret. The CAs of reused data are taken from the copy
@@ -50,7 +49,7 @@ pub enum Action {
     Disarm(String),
     /// Create a Job of a restore.
     StartJob(DesiredJob),
-    /// Delete the one with this name and uid.
+    /// Delete the Job with this name and uid.
     RemoveJob(String, String),
     /// Take the missing CAs and encryption keys from this Snapshot. A copy gets new CAs.
     RestoreKeys(String),
@@ -66,6 +65,6 @@ pub enum Action {
     RewriteSecrets(String),
     /// Make this StatefulSet of the Go implementation ready for our apply.
     PrepareConversion(String),
-    /// Delete its CronJob that defragments etcd.
+    /// Delete the Go implementation's CronJob that defragments etcd.
     EndCronJob,
 }

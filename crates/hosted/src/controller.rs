@@ -100,7 +100,6 @@ pub(crate) fn stays_in_management_cluster(observed: &Observed, effect: &Effect<A
     }
 }
 
-/// The controller.
 struct Clusters {
     here: Arc<Hosted>,
     elsewhere: HostingClusters,

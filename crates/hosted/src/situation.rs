@@ -40,9 +40,7 @@ use crate::takeover::conversion::Conversion;
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
-    /// The observation.
     pub observed: &'a Observed,
-    /// The desired state.
     pub desired: Desired<'a>,
     /// The Service, once it has an address.
     pub service: Option<&'a Object<ServiceFact>>,
@@ -84,7 +82,7 @@ pub struct Situation<'a> {
     pub replicas: i32,
     /// The members of etcd.
     pub membership: Option<Membership>,
-    /// Their next change.
+    /// The next change of etcd's members.
     pub(crate) member_step: MemberStep,
     /// Whether the cluster runs.
     pub(crate) mode: Mode,
@@ -101,7 +99,7 @@ pub struct Situation<'a> {
 }
 
 impl<'a> Situation<'a> {
-    /// Derives it, or returns the errors of the spec.
+    /// Derives the situation, or returns the errors of the spec.
     pub fn of(observed: &'a Observed) -> Result<Self, Vec<ValidationError>> {
         let desired = validation::desired(observed)?;
         let service = observed
@@ -236,7 +234,7 @@ impl<'a> Situation<'a> {
         self.membership.as_ref()?.record.as_ref()
     }
 
-    /// The same for restored PVCs, if it differs.
+    /// The record of etcd's members for restored PVCs, if it differs from the stored one.
     pub(crate) fn rebound_record(&self) -> Option<MembersRecord> {
         owners::rebound(self.observed, self.record()?)
     }

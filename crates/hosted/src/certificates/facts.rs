@@ -38,7 +38,6 @@ impl EtcdCertificate {
         }
     }
 
-    /// Its Secret.
     pub fn secret(self, desired: &Desired<'_>) -> String {
         match self.purpose() {
             Some(purpose) => desired.certificate_secret(purpose),
@@ -46,7 +45,7 @@ impl EtcdCertificate {
         }
     }
 
-    /// Its subject and names.
+    /// The subject and names of the certificate.
     pub fn template(self, desired: &Desired<'_>) -> pki::CertificateTemplate {
         let (headless, client) = (desired.names.etcd_peers(), desired.names.etcd_clients());
         let names = pki::EtcdNames {

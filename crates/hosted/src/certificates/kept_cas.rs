@@ -51,12 +51,12 @@ pub fn owners(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     claims::with_data(observed).filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
 }
 
-/// Whether any of them stays when the cluster is deleted.
+/// Whether any PVC that must own the copy stays when the cluster is deleted.
 pub fn data_stays(observed: &Observed) -> bool {
     owners(observed).any(|claim| retention::kept(observed).any(|kept| kept.uid == claim.uid))
 }
 
-/// The CAs that the copy must have, if it must change. Those of users stay by themselves.
+/// The CAs that the copy must have, if it must change. CAs that users provide outlive the cluster without a copy.
 pub fn due(observed: &Observed) -> Option<Vec<CertificateType>> {
     owners(observed).next()?;
     let secret = |ca| observed.secret(&observed.spec.certificate_secret(&observed.metadata.name, ca));
@@ -75,11 +75,15 @@ pub fn due(observed: &Observed) -> Option<Vec<CertificateType>> {
             && copied().count() == generated.len()
             && observed.metadata.has_labelled(copy)
             && owners(observed).all(|claim| owns(claim, copy));
-        // It may be all that is left of a CA.
+        // Writing the copy replaces its content, so it is left alone while it has a CA whose own Secret is gone: the
+        // copy may be all that is left of that CA. A deletion has no later chance to correct the copy, so it writes
+        // only CAs that the pods trust.
         !is_current
             && copied().all(|ca| secret(*ca).is_some())
             && (!observed.deleting || are_trusted(observed))
     } else {
+        // The first copy is needed only if PVCs with the database outlive the cluster: a successor would otherwise
+        // start on that data with new CAs, which the existing nodes and clients do not trust.
         let is_marked = generated.iter().any(|(_, it)| it.annotation(KEEP_WITH_DATA) == Some("true"));
         (is_marked || ((observed.deleting || replaces_pods(observed)) && !generated.is_empty()))
             && observed.storage().location() == Location::Claims
@@ -101,7 +105,7 @@ pub(crate) fn replaces_pods(observed: &Observed) -> bool {
         && last.is_some_and(|it| it.reason == up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE.name)
 }
 
-/// Whether the StatefulSet shows that its pods trust the CAs in the Secrets. A deletion must not assume that without it.
+/// Whether the StatefulSet shows that its pods trust the CAs in the Secrets. Without a StatefulSet they count as untrusted.
 fn are_trusted(observed: &Observed) -> bool {
     let certificate = |ca| {
         observed

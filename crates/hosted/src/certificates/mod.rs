@@ -32,9 +32,7 @@ pub fn cas(desired: &Desired<'_>) -> Vec<CertificateType> {
 /// Reason and message of condition `CertificatesAvailable` if something is wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// The reason.
     pub reason: Reason,
-    /// The message.
     pub message: String,
 }
 
@@ -314,7 +312,7 @@ pub(crate) fn is_named(desired: &Desired<'_>, purpose: CertificateType) -> bool 
     desired.certificate_secret(purpose) != desired.names.secret(purpose.as_str())
 }
 
-/// Whether it does so for any purpose.
+/// Whether the spec names another Secret than the generated one for any purpose.
 pub(crate) fn any_is_named(observed: &Observed) -> bool {
     let of_etcd =
         ETCD_CERTIFICATES.iter().filter_map(|it| it.purpose()).filter(|_| observed.storage().runs_etcd());

@@ -10,8 +10,8 @@ use crate::desired::Desired;
 use crate::observed::labels::FromGo;
 use crate::observed::{Observed, go_template};
 
-/// Annotation of the Secret with the etcd client certificate: when its predecessor expires. Go's pods copy the
-/// certificate at their start, so they still have that one.
+/// Annotation of the Secret with the etcd client certificate: when its predecessor expires, as an RFC 3339 time. Go's
+/// pods copy the certificate at their start, so they still have the predecessor.
 pub const FORMER_END: &str = "k0smotron.io/former-not-after";
 
 /// For this time after the take-over no pod restarts for its certificates, unless that is urgent.

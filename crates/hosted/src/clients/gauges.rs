@@ -9,7 +9,7 @@ use reconcile::{Cache, Gauge, Key, Metrics, Series};
 use super::Management;
 use crate::observed::facts::SecretFact;
 
-/// Adds them to every scrape.
+/// Adds the metrics of all hosted clusters to every scrape.
 pub fn register(metrics: &Metrics, clusters: &Cache<HostedCluster>, secrets: Cache<SecretFact>) {
     let all = clusters.clone();
     metrics.compute(Gauge::CERTIFICATE_EXPIRY, move |series| certificates(series, &all, &secrets));

@@ -132,7 +132,7 @@ impl Hosted {
         self.nodes.get_or_init(|| self.watch_nodes(&self.context.of_one_controller()))
     }
 
-    /// Whether that needs no new watch.
+    /// Whether the nodes are watched already, so that [`Self::nodes`] starts no new watch.
     pub fn watches_nodes(&self) -> bool {
         self.nodes.get().is_some()
     }

@@ -1,4 +1,4 @@
-//! Layer 5: caches, connections, and what this process remembers.
+//! Caches, connections, and what this process remembers.
 
 pub mod gauges;
 pub mod hosted;
@@ -50,9 +50,9 @@ pub(crate) struct Memory {
     pub push_failed: Option<PushFailure>,
     /// What the API server answered about the last changed spec.
     pub trial: Option<Trial>,
-    /// What it answered about pods that are missing.
+    /// What the API server answered about pods that are missing.
     pub missing_pods: Option<MissingPods>,
-    /// What it answered about the successors of pods that are due for a restart.
+    /// What the API server answered about the successors of pods that are due for a restart.
     pub refused_successors: Vec<RefusedSuccessor>,
     /// What the namespace has said: the user of restricted pods, and whether it refuses root. Then when it was asked.
     pub namespace: Option<(Option<PodUser>, bool, Timestamp)>,
@@ -66,7 +66,7 @@ pub(crate) struct Memory {
     pub fixed_class: Option<(Option<String>, bool)>,
     /// The node to which each volume with the only copy of the data is tied, by the volume's name.
     pub ties: BTreeMap<String, Option<Tie>>,
-    /// These two are kept so that measuring that costs the management cluster no request.
+    /// `etcd_keys` and `workload` are kept so that measuring the database costs the management cluster no request.
     pub etcd_keys: Option<Arc<etcd::client::Keys>>,
     pub workload: Option<WorkloadCluster>,
     /// The id in the record of its data, which the caches of other hosting clusters lack.

@@ -27,12 +27,13 @@ pub enum Loss {
     Members,
 }
 
-/// The loss, if there is one.
 pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
     let metadata = &observed.metadata;
     let has_run = metadata.served().is_some()
         || observed.status.version.is_some()
         || observed.witnesses().next().is_some();
+    // Nothing is missing if the cluster never had data, if the data is in a Snapshot, if the user has given it up, or
+    // if a member of etcd is Ready, which a member without data does not become.
     if !has_run
         || copies::are_in_bucket(observed)
         || metadata.starts_empty()
@@ -50,7 +51,7 @@ pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<Loss> {
     let has_data = |claim: &Object<PvcFact>| {
         claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
     };
-    // A pod keeps its PVC, so then that only lacks labels.
+    // A running pod keeps its PVC. If the pod that has served is still there, its PVC has lost only its labels.
     let has_served = |pod: &Object<PodFact>| metadata.served().is_some_and(|served| served.pod == pod.uid);
     let is_mounted = observed.ready() > 0
         && !desired.runs_etcd()

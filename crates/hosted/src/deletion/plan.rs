@@ -32,6 +32,8 @@ pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     };
     let set = |set: &Option<Object<StatefulSetFact>>| -> Vec<Effect<Action>> {
         let Some(set) = set else { return Vec::new() };
+        // Only the StatefulSet shows that these PVCs are ours, so they are labelled before it goes. Otherwise the last
+        // step would not find them.
         let labels =
             retention::unlabelled(observed, set).into_iter().map(|it| resources::plan::label(observed, it));
         labels.chain(disrupt::delete_set(permit, observed, set).filter(|_| !set.deleting)).collect()
@@ -85,6 +87,7 @@ pub(crate) fn delete(observed: &Observed, deletion: &Deletion) -> ClusterPlan {
     // Join token requests go first, but are not waited for, because their tokens end with the workload cluster.
     let requests = if observed.orphans() { &[][..] } else { &observed.requests };
     let is_first_or_last = matches!(deletion, Deletion::ControlPlane | Deletion::RemoveFinalizer);
+    // The CAs' own Secrets go with the cluster, so kept PVCs need their copy before the finalizer is removed (H-9).
     let cas = certificates::plan::keep_cas(observed).filter(|_| is_first_or_last);
     plan.effects = requests.iter().map(remove_request).chain(cas).chain(last).collect();
     (plan.status, plan.conditions) = status::of_deleted(observed, &message);

@@ -76,7 +76,7 @@ impl Operator {
 /// The data volume of control plane pods.
 #[derive(Clone, Debug, PartialEq)]
 pub enum DataVolume {
-    /// It is deleted with the pod.
+    /// An emptyDir, which is deleted with the pod.
     EmptyDir,
     /// A directory of the node.
     HostPath(String),
@@ -87,11 +87,9 @@ pub enum DataVolume {
 /// A volume that the spec adds to control plane pods.
 #[derive(Clone, Debug, PartialEq)]
 pub struct UserVolume {
-    /// Its name.
     pub name: String,
-    /// Where it is mounted.
+    /// The mount path.
     pub path: String,
-    /// It is mounted read-only.
     pub read_only: bool,
     /// The whole volume, as it stands in the pod template.
     pub volume: Value,
@@ -100,9 +98,7 @@ pub struct UserVolume {
 /// The desired state of one cluster.
 #[derive(Clone, Debug)]
 pub struct Desired<'a> {
-    /// The metadata of the cluster.
     pub metadata: ClusterMetadata,
-    /// The names of its objects.
     pub names: Names,
     /// The spec, for fields that are used as they are.
     pub spec: &'a HostedControlPlaneSpec,
@@ -110,7 +106,7 @@ pub struct Desired<'a> {
     pub version: Version,
     /// Image of k0s with its tag, and with a digest if the user has set one.
     pub image: String,
-    /// Its repository, if the settings have just chosen it and the Cluster does not record that yet.
+    /// The repository of `image`, if the settings have just chosen it and the Cluster does not record that yet.
     pub image_to_record: Option<String>,
     /// Image of etcd with its tag.
     pub etcd_image: String,
@@ -122,7 +118,7 @@ pub struct Desired<'a> {
     pub flags: Vec<String>,
     /// The script that starts k0s, if patches change it.
     pub script: Option<String>,
-    /// The stamp of the encryption keys. It follows their Secret, so that no former spec brings back former keys.
+    /// The fingerprint of the encryption keys. It follows their Secret, so that no former spec brings back former keys.
     pub keys: Option<String>,
     /// The id in the mark of its volumes.
     pub mark_id: String,

@@ -8,7 +8,8 @@ use crate::observed::labels::ClusterMetadata;
 
 pub use api::records::UNPACKED_IMAGE;
 
-/// Annotation of a Cluster: the last image of that repository that could not be pulled. The official one takes its place.
+/// Annotation of a Cluster: the reference of the last unpacked image that could not be pulled. The official image takes
+/// its place.
 pub const MISSING_IMAGE: &str = "k0smotron.io/missing-k0s-image";
 
 /// Earlier versions have their binaries at offsets that only k0s itself knows, so `images/k0s` cannot unpack them.

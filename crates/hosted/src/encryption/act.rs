@@ -30,7 +30,7 @@ impl Actor<'_> {
         Ok(())
     }
 
-    /// It reports no change, so that the status is written between the turns of a long rewrite.
+    /// The rewrite reports no change, so that the status is written between the turns of a long rewrite.
     pub(crate) async fn rewrite_secrets(&self, pass: &str) -> anyhow::Result<bool> {
         let (management, key) = (&self.hosted.management, &self.reconcile.key);
         let workload = management.workloads.of(key, true).await?;

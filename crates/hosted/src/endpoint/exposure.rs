@@ -21,9 +21,8 @@ const NODE_MAY_BE_AWAY: SignedDuration = SignedDuration::from_mins(10);
 /// The endpoint, if it is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Exposure {
-    /// It is known.
     Known(Endpoint),
-    /// It is not known yet: reason and message of condition `ControlPlaneExposed`.
+    /// The endpoint is not known yet: reason and message of condition `ControlPlaneExposed`.
     Waiting(Reason, String),
 }
 

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 pub struct Endpoint {
     /// Host name or address.
     pub host: String,
-    /// Port.
     pub port: u16,
     /// The node whose address it is.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -21,7 +21,8 @@ use crate::observed::Observed;
 pub(crate) use host_names::claimed;
 pub use host_names::{changed_hosts, other_owner, wants_any};
 
-/// Annotation: the cluster moves to new host names without a handshake, because the manager cannot reach them.
+/// Annotation of a Cluster, by users: with `true`, the cluster moves to new host names without a handshake, for names
+/// that the manager cannot reach.
 const SKIP_CHECK: &str = "k0smotron.io/skip-route-check";
 
 /// The spec whose routes are checked.

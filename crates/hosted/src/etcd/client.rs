@@ -27,9 +27,9 @@ const PEER_PORT: u16 = 2380;
 
 /// The time limit of a request. A change of the members may have to wait for the election of a leader.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The same for a defragmentation, which copies the whole database.
+/// The time limit of a defragmentation, which copies the whole database.
 const DEFRAGMENTATION: Duration = Duration::from_mins(5);
-/// The same for a hash of the keys, which reads the whole database.
+/// The time limit of a hash of the keys, which reads the whole database.
 const HASH: Duration = Duration::from_secs(20);
 
 /// The size limit of an answer, which usually has a few hundred bytes per member. Users choose the image of etcd, so
@@ -52,7 +52,7 @@ pub struct Identity {
     pub keys: Arc<Keys>,
     /// The domain of the members in their certificates.
     pub domain: String,
-    /// It closes when this process loses its Lease, because it must not change members then (P-7).
+    /// The fence closes when this process loses its Lease, because it must not change members then (P-7).
     pub fence: Fence,
     /// The pods in a hosting cluster, which are reached through its API server.
     pub remote: Option<Api<Pod>>,
@@ -155,7 +155,6 @@ impl Connection {
         }
     }
 
-    /// The members.
     pub async fn members(&self) -> anyhow::Result<MemberList> {
         let list = self.call("/v3/cluster/member/list", &json!({"linearizable": true})).await?;
         let status = self.call("/v3/maintenance/status", &json!({})).await?;
@@ -208,13 +207,12 @@ impl Connection {
         }
     }
 
-    /// Adds a learner.
     pub async fn add_learner(&self, peer_url: &str) -> anyhow::Result<()> {
         let learner = json!({"peerURLs": [peer_url], "isLearner": true});
         self.change_members("add", &learner, "Peer URLs already exists").await
     }
 
-    /// Whether this pod answers. A learner does, too.
+    /// Whether this pod answers. A learner answers, too.
     pub async fn answers(&self) -> bool {
         self.call("/v3/maintenance/status", &json!({})).await.is_ok()
     }
@@ -228,7 +226,6 @@ impl Connection {
         }
     }
 
-    /// Removes a member.
     pub async fn remove(&self, id: &str) -> anyhow::Result<()> {
         self.change_members("remove", &json!({"ID": decimal_id(id)?}), "member not found").await
     }

@@ -17,7 +17,7 @@ use crate::takeover::kept;
 /// Clusters with the same schedule begin at different times within this one.
 const SPREAD: SignedDuration = SignedDuration::from_hours(1);
 
-/// One that is not done by then waits for the next scheduled time, because a later hour may be a busy one.
+/// A defragmentation that is not done by then waits for the next scheduled time, because a later hour may be a busy one.
 const LATEST: SignedDuration = SignedDuration::from_hours(1);
 
 /// With less free space than this in its database, a member is not worth the pause.

@@ -9,19 +9,17 @@ use serde_json::{Value, json};
 use crate::observed::facts::{Object, PodFact};
 use crate::observed::members_record::MOST_RECORDED;
 
-/// A member of etcd.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Member {
     /// The name of its pod. The peer URL tells it even before the member has started.
     pub name: String,
-    /// Its id in hexadecimal digits.
+    /// The member id in hexadecimal digits.
     pub id: String,
-    /// It receives the data and does not vote yet.
+    /// A learner receives the data and does not vote yet.
     pub learner: bool,
-    /// It has started at least once.
+    /// The member has started at least once.
     pub started: bool,
-    /// It is the leader.
     pub leader: bool,
 }
 
@@ -31,7 +29,6 @@ pub struct Member {
 pub struct MemberList {
     /// The id of the etcd cluster in hexadecimal digits.
     pub cluster: String,
-    /// Its members.
     pub members: Vec<Member>,
 }
 

@@ -28,19 +28,15 @@ const PROBE_DELAY: SignedDuration = SignedDuration::from_mins(1);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Pod {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its container runs.
+    /// The pod's container runs.
     pub running: bool,
-    /// It is Ready.
     pub ready: bool,
-    /// It runs the current revision of the StatefulSet, or keeps another one until the rollout window opens or a drain has ended.
+    /// The pod runs the current revision of the StatefulSet, or keeps another one until the rollout window opens or a
+    /// drain has ended.
     pub current: bool,
-    /// When it was created.
     pub created: Option<Timestamp>,
-    /// It is being deleted.
     pub deleting: bool,
 }
 
@@ -48,17 +44,15 @@ pub struct Pod {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Claim {
-    /// The name of the pod that it belongs to.
+    /// The name of the pod that the PVC belongs to.
     pub pod: String,
-    /// Its uid.
     pub uid: String,
-    /// Its volume does not exist any more, or has left with its node.
+    /// The PVC's volume does not exist any more, or has left with its node.
     pub lost: bool,
-    /// It was created empty beside the PVCs of a former cluster. That tells something only until there is a record.
+    /// The PVC was created empty beside the PVCs of a former cluster. That tells something only until there is a record.
     pub is_blank: bool,
-    /// It has no volume yet, and may get a retained one.
+    /// The PVC has no volume yet, and may get a retained one.
     pub is_unbound: bool,
-    /// It is being deleted.
     pub deleting: bool,
 }
 
@@ -82,9 +76,7 @@ pub struct Membership {
     pub views: BTreeMap<String, Vec<Member>>,
     /// The members have had their time to form a quorum and be recorded.
     pub is_overdue: bool,
-    /// The pods.
     pub pods: Vec<Pod>,
-    /// The PVCs.
     pub claims: Vec<Claim>,
     /// The pods are those of the Go implementation, which add and remove members themselves (T-6).
     pub is_kept: bool,
@@ -93,7 +85,6 @@ pub struct Membership {
     /// The member whose volume is on a node that is being drained.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leaving: Option<String>,
-    /// The time.
     pub now: Timestamp,
 }
 

@@ -26,7 +26,7 @@ pub(crate) enum Extent {
     Nothing,
     /// Only where the agents connect.
     Konnectivity,
-    /// This removes what the spec lacks, and k0s uninstalls such Helm releases.
+    /// The whole dynamic part. Writing it removes what the spec lacks, and k0s uninstalls such Helm releases.
     All,
 }
 

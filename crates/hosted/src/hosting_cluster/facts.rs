@@ -8,16 +8,16 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Hosting {
-    /// It is the management cluster.
+    /// The pods run in the management cluster.
     #[default]
     Here,
-    /// Its objects are being listed for the first time.
+    /// The objects in the hosting cluster are being listed for the first time.
     Connecting,
-    /// It cannot be used. The text has cause and remedy.
+    /// The hosting cluster cannot be used. The text has cause and remedy.
     Unusable(Problem, String),
-    /// It answers, but lacks the namespace.
+    /// The hosting cluster answers, but lacks the namespace.
     WithoutNamespace,
-    /// It answers.
+    /// The hosting cluster answers.
     Reached,
 }
 
@@ -26,13 +26,12 @@ pub enum Hosting {
 pub enum Problem {
     /// The Secret with its kubeconfig does not exist.
     Missing,
-    /// That Secret may not be used from this namespace.
+    /// The Secret with the kubeconfig may not be used from this namespace.
     NotGranted,
     /// The kubeconfig is not acceptable.
     Refused,
-    /// It does not answer.
     Unreachable,
-    /// Its objects exceed the memory limit (H-62).
+    /// The objects in the hosting cluster exceed the memory limit (H-62).
     TooLarge,
     /// A right is missing there.
     Forbidden,

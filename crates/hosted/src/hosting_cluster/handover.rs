@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::root_owner::root_owner;
 use crate::observed::Observed;
 
-/// The annotation of the root owner that records it.
+/// Annotation of the root owner: a [`Handover`] as JSON.
 pub const ANNOTATION: &str = "k0smotron.io/handover";
 
 #[derive(Serialize, Deserialize)]
@@ -19,7 +19,7 @@ struct Handover {
     version: Option<String>,
     highest_version: Option<String>,
     storage: String,
-    /// Those of an external etcd, of which one must stay.
+    /// The endpoints of an external etcd, of which one must stay.
     etcd_endpoints: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! The rules that come before all others if the pods run in another cluster:
+//! The checks that come before all operations if the pods run in another cluster:
 //!
 //! 1. The manager is still connecting: write nothing, so that its restart does not show.
 //! 2. The cluster is being deleted: see `deletion/plan/hosting.rs`.
@@ -29,7 +29,7 @@ use crate::status::{self, events};
 /// The end of a problem triggers a reconcile. This one keeps its message current.
 const AGAIN: Requeue = Requeue::In(Duration::from_mins(5));
 
-/// The plan, if one of these rules applies.
+/// The plan, if one of the checks in the module's list applies.
 pub(crate) fn plan(observed: &Observed) -> Option<ClusterPlan> {
     match &observed.hosting {
         Hosting::Here => None,

@@ -1,4 +1,4 @@
-//! Control planes whose pods run in another cluster (H-48 to H-50).
+//! The root owner: the ConfigMap that owns a cluster's objects in a hosting cluster (H-48 to H-50).
 //!
 //! An owner reference cannot point to another cluster, so a ConfigMap, the root owner, stands for the Cluster there. Its
 //! label has the uid of the Cluster. One with another uid takes over only after `clusterctl move`, or if a user says so:
@@ -10,8 +10,8 @@ use crate::observed::labels::CLUSTER_UID;
 
 pub use api::records::HOSTED_AS;
 
-/// Annotation by users: the uid of the Cluster whose control plane this one takes over, or that of a root owner
-/// without the label.
+/// Annotation of a Cluster, by users: the uid of the Cluster whose control plane this one takes over, or that of a root
+/// owner without the label.
 pub const TAKE_OVER: &str = "k0smotron.io/take-over";
 
 /// The ConfigMap with the name of the root owner, whoever it belongs to.
@@ -19,7 +19,7 @@ pub fn root_owner(observed: &Observed) -> Option<&Object<ConfigMapFact>> {
     observed.config_map(&observed.names().root_owner())
 }
 
-/// Its uid, if it belongs to this Cluster or to its predecessor.
+/// The uid of the root owner, if it belongs to this Cluster or to its predecessor.
 pub fn own_root_owner(observed: &Observed) -> Option<String> {
     let root = root_owner(observed)?;
     let holder = root.labels.get(CLUSTER_UID)?;

@@ -22,7 +22,6 @@ pub enum Step {
     RevokeLater,
     /// Deletion: the workload cluster did not answer for ten minutes, so the token is left there.
     Abandon,
-    /// Add the finalizer.
     AddFinalizer,
     /// Issue no token.
     Refuse(Refusal),
@@ -41,14 +40,13 @@ pub enum Step {
     Expired,
     /// Record id and expiry of the token before it is created.
     Record {
-        /// The id.
         id: String,
-        /// When it expires; `None` is never.
+        /// When the token expires; `None` is never.
         expires: Option<Timestamp>,
     },
     /// Create the token in the workload cluster if it is not there, then write the Secret.
     Issue,
-    /// Everything is as wanted.
+    /// Everything is as desired.
     Settled {
         /// When the token expires.
         requeue: Requeue,

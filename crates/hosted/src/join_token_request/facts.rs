@@ -20,26 +20,20 @@ use crate::observed::data_record;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RequestFacts {
-    /// Its name.
     pub name: String,
-    /// Its namespace.
     pub namespace: String,
-    /// Its uid.
     pub uid: String,
-    /// Its generation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<i64>,
-    /// Its labels, which are copied to the Secret.
+    /// The request's labels, which are copied to the Secret.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: BTreeMap<String, String>,
-    /// It has our finalizer.
     pub has_finalizer: bool,
-    /// When its deletion was requested.
+    /// When the deletion was requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleting_since: Option<Timestamp>,
-    /// It is deleted because `clusterctl move` copied it to another management cluster: the token stays valid.
+    /// The request is deleted because `clusterctl move` copied it to another management cluster: the token stays valid.
     pub moved: bool,
-    /// Its spec.
     pub spec: JoinTokenRequestSpec,
     /// The namespace of the Cluster that it names.
     pub cluster_namespace: String,
@@ -49,17 +43,12 @@ pub struct RequestFacts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClusterFacts {
-    /// Its name.
     pub name: String,
-    /// Its namespace.
     pub namespace: String,
-    /// Its uid.
     pub uid: String,
-    /// It is being deleted.
     pub deleting: bool,
-    /// It has the annotation that pauses it.
+    /// The Cluster has the annotation that pauses it.
     pub paused: bool,
-    /// It is hibernated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hibernated: bool,
     /// Why no worker may join it yet, and the remedy.
@@ -70,7 +59,7 @@ pub struct ClusterFacts {
     pub restores: Option<String>,
     /// The name of the Secret with its CA.
     pub ca_secret: String,
-    /// Its pods run in another cluster.
+    /// The Cluster's pods run in another cluster.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub remote: bool,
     /// The host of its API.
@@ -95,11 +84,11 @@ impl ClusterFacts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TokenSecretFacts {
-    /// Its uid.
     pub uid: String,
     /// The request owns it, or did before a restore.
     pub ours: bool,
-    /// Its metadata, if that owner reference is lost or outdated, or if a deployment tool would take it for its own.
+    /// The Secret's metadata, if its owner reference to the request is lost or outdated, or if a deployment tool would
+    /// take it for its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to_take_back: Option<ObjectMeta>,
     /// The digest of the token in it.
@@ -116,14 +105,14 @@ pub struct TokenSecretFacts {
 /// Who uses a token id in the workload cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClusterToken {
-    /// Nobody.
+    /// No token has the id.
     Free,
-    /// This request.
+    /// The token belongs to this request.
     Ours {
         /// When the token expires; `None` is never.
         expires: Option<Timestamp>,
     },
-    /// Somebody else.
+    /// The token belongs to somebody else.
     Foreign,
 }
 

@@ -29,7 +29,7 @@ pub(crate) use act::Action;
 pub(crate) use observe::Observed;
 pub(crate) use token::is_revoked;
 
-/// The finalizer, as in the Go implementation.
+/// Finalizer of a JoinTokenRequest, with the same name as in the Go implementation.
 pub const FINALIZER: &str = "jointokenrequests.k0smotron.io/finalizer";
 /// Annotation: the namespace of the Cluster, if it is not that of the request (H-47).
 pub const NAMESPACE_ANNOTATION: &str = api::conversion::CLUSTER_NAMESPACE;
@@ -45,7 +45,6 @@ pub struct Options {
     pub cross_namespace_grants: bool,
 }
 
-/// The controller.
 pub(crate) struct JoinTokens {
     client: kube::Client,
     workloads: WorkloadClusters,

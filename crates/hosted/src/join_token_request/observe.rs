@@ -25,19 +25,19 @@ pub struct Observed {
     pub now: Timestamp,
     /// An id for the token, in case that it has none yet.
     pub fresh_id: String,
-    /// The request.
     pub request: RequestFacts,
-    /// Its validation errors.
+    /// The validation errors of the request's spec.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<ValidationError>,
-    /// Its status as written before.
+    /// The request's status as written before.
     #[serde(default)]
     pub status: JoinTokenRequestStatus,
     /// The Cluster for which a token is recorded, even if the request names another one now; otherwise the one that it
     /// names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ClusterFacts>,
-    /// That Cluster allows requests from this namespace. False if there is no such Cluster in another namespace.
+    /// The Cluster that the request names allows requests from this namespace. False if there is no such Cluster in
+    /// another namespace.
     pub granted: bool,
     /// The digest of the certificate of the Cluster's CA.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -24,7 +24,6 @@ const SECRET_RETRY: Duration = Duration::from_secs(15);
 
 type TokenPlan = Plan<JoinTokenRequestStatus, Action>;
 
-/// What follows.
 pub fn plan(observed: &Observed) -> TokenPlan {
     let id = observed.token_id().unwrap_or_default();
     match decide(observed) {

@@ -130,7 +130,7 @@ pub fn status(observed: &Observed, created: &Condition) -> JoinTokenRequestStatu
     }
 }
 
-/// The same with the record of a token that is about to be created.
+/// The status with the record of a token that is about to be created.
 pub fn recording(
     observed: &Observed,
     created: &Condition,

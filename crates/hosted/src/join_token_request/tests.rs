@@ -57,7 +57,7 @@ fn with(changes: Value) -> Observed {
     observed
 }
 
-/// The same after the Secret was written.
+/// The observation of [`with`] after the Secret was written.
 fn issued(changes: Value) -> Observed {
     let inputs = with(json!({})).inputs("text");
     let mut observed = with(changes);

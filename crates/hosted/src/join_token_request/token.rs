@@ -14,7 +14,7 @@ pub const CLUSTER: &str = "k0smotron.io/cluster";
 
 /// `status.expiresAt` of a token that never expires.
 pub const NEVER: &str = "never";
-/// Annotation on the Secret: the digest of the token, and of the server and the CA in it.
+/// Annotation of the Secret with a join token: the digest of the token, and of the server and the CA in it.
 pub const INPUTS_ANNOTATION: &str = "k0smotron.io/join-token-inputs";
 
 /// The description of the token in the workload cluster. It tells people, and this controller, whose token it is.
@@ -56,5 +56,5 @@ pub fn fresh_id(uid: &str, seed: u64) -> String {
 
 /// The label of all Secrets with the token of a request.
 pub const COMPONENT: (&str, &str) = ("app.kubernetes.io/component", "jointoken");
-/// Their label with the name of the request, unless that is too long.
+/// Label of the Secret with a join token: the name of the request, unless that is too long for a label.
 pub const REQUEST_LABEL: &str = "k0smotron.io/token-request";

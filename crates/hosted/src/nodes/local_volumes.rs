@@ -42,7 +42,7 @@ pub fn tie(volume: &PersistentVolume) -> Option<Tie> {
     Some((key.clone(), name.clone()))
 }
 
-/// Whether this is that node.
+/// Whether this is the node to which a volume is tied.
 pub fn is_tied_to((key, name): &Tie, node: &Object<NodeFact>) -> bool {
     node.name == *name || node.labels.get(key) == Some(name)
 }

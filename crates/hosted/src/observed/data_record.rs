@@ -8,8 +8,8 @@ use super::labels::ClusterMetadata;
 
 pub use api::records::ETCD_PREFIX;
 
-/// Annotation of a Cluster: how often `spec.restore` was carried out. It repeats the record, so that no confirmation
-/// counts twice if that is lost.
+/// Annotation of a Cluster: how often `spec.restore` was carried out, as a decimal number. It repeats the record, so
+/// that no confirmation counts twice if that is lost.
 pub const RESTORES: &str = "k0smotron.io/restores";
 
 /// Annotation of a Cluster: the id of the data of which it is a copy. It repeats the record, so that a manager that would
@@ -19,7 +19,7 @@ pub const COPY_OF: &str = "k0smotron.io/copied-data";
 /// How far a hibernation or a restore is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataPhase {
-    /// Neither is under way.
+    /// Neither a hibernation nor a restore is under way.
     #[default]
     Serving,
     /// The API servers stop, and etcd runs for the final Snapshot.
@@ -32,14 +32,12 @@ pub enum DataPhase {
     Starting,
 }
 
-/// The record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataRecord {
     /// Identifies the data across restores and moves.
     pub id: String,
     /// The prefix of the keys in etcd.
     pub prefix: String,
-    /// The phase.
     pub phase: DataPhase,
     /// How often `spec.restore` was carried out.
     pub restores: u32,
@@ -49,7 +47,7 @@ pub struct DataRecord {
     pub has_old_tokens: bool,
     /// The id of the data of which this is a copy with its own CAs (H-170).
     pub copy_of: Option<String>,
-    /// When that data arrived, for as long as older objects may still tie the copy to its original.
+    /// When the copied data arrived, for as long as older objects may still tie the copy to its original.
     pub copied_at: Option<Timestamp>,
     /// The final Snapshot of the last move since then.
     pub moved_with: Option<String>,
@@ -77,7 +75,7 @@ impl DataRecord {
         }
     }
 
-    /// The same without a hibernation or restore.
+    /// This record without a hibernation or restore.
     #[must_use]
     pub fn serving(&self) -> Self {
         let Self { id, prefix, restores, restored, has_old_tokens, copy_of, copied_at, moved_with, .. } =

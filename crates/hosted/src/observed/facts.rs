@@ -35,23 +35,22 @@ pub use problem::{NO_DATA, PodProblem};
 pub use workload::SecretFact;
 pub(crate) use workload::data_digest;
 
-/// A StatefulSet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct StatefulSetFact {
     /// `spec.replicas`.
     pub replicas: i32,
-    /// Its pod template as JSON text, which takes a third of the memory of a parsed value.
+    /// The pod template as JSON text, which takes a third of the memory of a parsed value.
     pub template: String,
-    /// Its volume claim templates in the same form.
+    /// The volume claim templates as JSON text.
     pub claims: String,
     /// The StatefulSet controller has observed the newest spec.
     pub current: bool,
     /// `status.updateRevision`: the revision of its next pods.
     pub update_revision: String,
-    /// Its PVCs are deleted with it.
+    /// The retention policy deletes the PVCs with the StatefulSet.
     pub deletes_claims: bool,
-    /// It does not exist: this is the record of one that is being replaced.
+    /// The StatefulSet does not exist: this is the record of one that is being replaced.
     pub recorded: bool,
     /// More of one that the Go implementation may have created.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -59,12 +58,11 @@ pub struct StatefulSetFact {
 }
 
 impl StatefulSetFact {
-    /// The pod template.
     pub fn template(&self) -> Value {
         serde_json::from_str(&self.template).unwrap_or_default()
     }
 
-    /// Those of its pods that are known to have that template, and are not ending.
+    /// The pods that are known to have the StatefulSet's template, and are not ending.
     pub(crate) fn updated<'a>(
         &self,
         pods: &'a [Object<PodFact>],
@@ -72,12 +70,11 @@ impl StatefulSetFact {
         pods.iter().filter(|pod| self.current && !pod.deleting && pod.fact.revision == self.update_revision)
     }
 
-    /// Whether one of those is Ready.
+    /// Whether one of the updated pods is Ready.
     pub(crate) fn serves(&self, pods: &[Object<PodFact>]) -> bool {
         self.updated(pods).any(|pod| pod.fact.ready_since.is_some())
     }
 
-    /// Its volume claim templates.
     pub(crate) fn claim_templates(&self) -> Vec<Value> {
         serde_json::from_str(&self.claims).unwrap_or_default()
     }
@@ -110,7 +107,6 @@ impl StatefulSetFact {
     }
 }
 
-/// Reads a StatefulSet.
 pub(crate) fn set(mut object: DynamicObject) -> anyhow::Result<StatefulSetFact> {
     let (name, generation) = (object.name_any(), object.metadata.generation);
     let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
@@ -137,11 +133,10 @@ pub(crate) fn set(mut object: DynamicObject) -> anyhow::Result<StatefulSetFact> 
     })
 }
 
-/// A Service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ServiceFact {
-    /// Its addresses inside the cluster.
+    /// The Service's addresses inside the cluster.
     pub cluster_ips: Vec<String>,
     /// Node ports by port name.
     pub node_ports: BTreeMap<String, u16>,
@@ -154,8 +149,8 @@ impl ServiceFact {
         self.node_ports.get(port.name()).copied()
     }
 
-    /// Whether its load balancer has addresses in both IP families; `None` if it has no address, or the Service has one
-    /// family.
+    /// Whether the Service's load balancer has addresses in both IP families; `None` if it has no address, or the
+    /// Service has one family.
     pub(crate) fn has_both_families(&self) -> Option<bool> {
         let addresses = || self.balancers.iter().filter_map(|address| address.parse::<IpAddr>().ok());
         let first = addresses().next().filter(|_| self.cluster_ips.len() > 1)?;
@@ -163,7 +158,6 @@ impl ServiceFact {
     }
 }
 
-/// Reads a Service.
 pub(crate) fn service(mut object: DynamicObject) -> anyhow::Result<ServiceFact> {
     let (spec, status): (ServiceSpec, ServiceStatus) =
         (take(&mut object, "spec")?, take(&mut object, "status")?);
@@ -194,11 +188,10 @@ pub struct ConfigMapFact {
     pub keys: Vec<String>,
     /// The record of the data.
     pub data: Option<Box<DataRecord>>,
-    /// It holds back `clusterctl move`.
+    /// The ConfigMap holds back `clusterctl move`.
     pub blocks_move: bool,
 }
 
-/// Reads a ConfigMap.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub(crate) fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
     let Some(data) = object.data["data"].as_object() else { return Ok(ConfigMapFact::default()) };
@@ -213,7 +206,6 @@ pub(crate) fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact>
     })
 }
 
-/// A PVC.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PvcFact {
@@ -221,21 +213,20 @@ pub struct PvcFact {
     pub phase: String,
     /// `spec.volumeName`: the volume that it is, or will be, bound to.
     pub volume: String,
-    /// Its storage class.
+    /// The name of the storage class.
     pub class: String,
-    /// The size that it asks for.
+    /// The size that the PVC asks for.
     pub requested: String,
-    /// The size of its volume.
+    /// The size of the PVC's volume.
     pub capacity: String,
     /// Since when its volume has been larger than the file system on it.
     pub file_system_pending: Option<Timestamp>,
     /// Why the storage provider or the kubelet cannot make it larger.
     pub resize_error: Option<String>,
-    /// It has a data source, or a volume that was not provisioned for it, so it may have had data from the start.
+    /// The PVC has a data source, or a volume that was not provisioned for it, so it may have had data from the start.
     pub is_prefilled: bool,
 }
 
-/// Reads a PVC.
 pub(crate) fn claim(mut object: DynamicObject) -> anyhow::Result<PvcFact> {
     let (spec, status): (PersistentVolumeClaimSpec, PersistentVolumeClaimStatus) =
         (take(&mut object, "spec")?, take(&mut object, "status")?);
@@ -271,7 +262,6 @@ pub struct BudgetFact {
     pub selector: Option<LabelSelector>,
 }
 
-/// Reads one.
 pub(crate) fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
     let spec: PodDisruptionBudgetSpec = take(&mut object, "spec")?;
     let is_generated = object.labels().contains_key(CLUSTER_UID);
@@ -282,15 +272,14 @@ pub(crate) fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct NodeFact {
-    /// It is not cordoned.
+    /// The node is not cordoned.
     pub schedulable: bool,
-    /// It is Ready.
     pub ready: bool,
-    /// When that changed last.
+    /// When `ready` changed last.
     pub since: Option<Timestamp>,
-    /// Its IPv4 address: an external one if there is one, else an internal one. A DNS name counts for both families.
+    /// The node's IPv4 address: an external one if there is one, else an internal one. A DNS name counts for both families.
     pub ipv4: Option<String>,
-    /// The same for IPv6.
+    /// The node's IPv6 address, chosen like `ipv4`.
     pub ipv6: Option<String>,
 }
 
@@ -308,7 +297,6 @@ fn is_ipv6(address: &str) -> bool {
     address.contains(':')
 }
 
-/// Reads a node.
 pub(crate) fn node(mut object: DynamicObject) -> anyhow::Result<NodeFact> {
     let (spec, status): (NodeSpec, NodeStatus) = (take(&mut object, "spec")?, take(&mut object, "status")?);
     let ready = status.conditions.iter().flatten().find(|it| it.type_ == "Ready");
@@ -332,21 +320,15 @@ pub(crate) fn node(mut object: DynamicObject) -> anyhow::Result<NodeFact> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Object<F: ?Sized> {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its `resourceVersion`.
+    /// The `resourceVersion`.
     pub version: String,
-    /// When it was created.
     pub created: Option<Timestamp>,
-    /// It is being deleted.
     pub deleting: bool,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
-    /// Its annotations that begin with `k0smotron.io/`.
+    /// Only the annotations that begin with `k0smotron.io/`.
     pub annotations: BTreeMap<String, String>,
-    /// Its owner references.
     pub owners: Vec<OwnerReference>,
     /// The uid of its controlling owner.
     pub controller: Option<String>,
@@ -402,12 +384,12 @@ impl<F> Object<F> {
         }
     }
 
-    /// Its ordinal, if it is a pod or PVC of a StatefulSet.
+    /// The ordinal of a pod or PVC of a StatefulSet.
     pub fn ordinal(&self) -> Option<i32> {
         ordinal(&self.name)
     }
 
-    /// Its name without that.
+    /// The name without the ordinal.
     pub(crate) fn stem(&self) -> &str {
         self.name.rsplit_once('-').map_or("", |(stem, _)| stem)
     }

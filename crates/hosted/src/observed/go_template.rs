@@ -11,13 +11,13 @@ pub fn is_in(set: &Object<StatefulSetFact>) -> bool {
     set.annotation(LAYOUT) == Some(KEPT)
 }
 
-/// Whether that of the control plane does. Its Cluster then gets no annotation, because Go would copy it to the pod
-/// template if it came back.
+/// Whether the StatefulSet of the control plane has Go's pod template. Its Cluster then gets no annotation, because Go
+/// would copy it to the pod template if it came back.
 pub fn is_in_control_plane(observed: &Observed) -> bool {
     observed.control_plane.as_ref().is_some_and(is_in)
 }
 
-/// Whether that of etcd does.
+/// Whether the StatefulSet of etcd has Go's pod template.
 pub fn is_in_etcd(observed: &Observed) -> bool {
     observed.etcd.as_ref().is_some_and(is_in)
 }

@@ -52,7 +52,6 @@ pub enum Component {
 }
 
 impl Component {
-    /// The label's value.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Certificates => "certificates",
@@ -72,16 +71,11 @@ impl Component {
 /// The metadata of the cluster that its objects are built from.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct ClusterMetadata {
-    /// Name of the cluster.
     pub name: String,
-    /// Its namespace.
     pub namespace: String,
-    /// Its uid.
     pub uid: String,
-    /// Its labels.
     #[serde(default)]
     pub labels: BTreeMap<String, String>,
-    /// Its annotations.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
     /// The uid of the ConfigMap that owns its objects in a hosting cluster (H-50).
@@ -97,7 +91,7 @@ pub struct ClusterMetadata {
 pub struct FromGo {
     /// The selector of the control plane.
     pub control_plane: Option<BTreeMap<String, String>>,
-    /// That of etcd.
+    /// The selector of etcd.
     pub etcd: Option<BTreeMap<String, String>>,
     /// The digest of the CAs at the take-over.
     pub authorities: Option<String>,

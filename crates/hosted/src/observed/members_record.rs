@@ -11,7 +11,7 @@ use super::names::ordinal;
 
 /// Far more members than any etcd has. Users can edit the record, and its files grow with the square of this number.
 pub const MOST_RECORDED: usize = 32;
-/// They also repeat each name many times.
+/// The limit for the text of the record, because its files repeat each name many times.
 const LONGEST_TEXT: usize = 32 * 1024;
 
 /// In place of the uid of a PVC: the member's data was gone before it was first recorded.
@@ -20,20 +20,19 @@ pub const NO_CLAIM: &str = "none";
 /// Whether the etcd cluster exists already.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
-    /// Its initial members are starting together and create it.
+    /// The initial members are starting together and create the etcd cluster.
     #[default]
     Bootstrapping,
     /// A quorum of the initial members has started. No member that has started once may start as `new` again (H-30).
     Running,
 }
 
-/// One member.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedMember {
-    /// Its name, which is that of its pod.
+    /// The member's name, which is that of its pod.
     pub name: String,
-    /// Its id in hexadecimal digits; empty until etcd has been asked.
+    /// The member id in hexadecimal digits; empty until etcd has been asked.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub id: String,
     /// The uid of the PVC with its data. If the PVC of that name has another uid, the data is lost.
@@ -49,11 +48,9 @@ pub struct RecordedMember {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedLearner {
-    /// Its name.
     pub name: String,
-    /// Its id.
     pub id: String,
-    /// When it was recorded.
+    /// When the learner was recorded.
     pub since: Timestamp,
     /// The uid of the PVC with its data, once it has started.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -64,7 +61,6 @@ pub struct RecordedLearner {
     pub former_pod: String,
 }
 
-/// The record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct MembersRecord {

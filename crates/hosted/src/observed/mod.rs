@@ -47,21 +47,16 @@ use storage::VolumeChoice;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Observed {
-    /// The time.
     pub now: Timestamp,
     /// Settings of the manager.
     pub operator: Operator,
-    /// The metadata of the cluster.
     pub metadata: ClusterMetadata,
-    /// Its generation.
     pub generation: Option<i64>,
-    /// When it was created.
     pub created: Option<Timestamp>,
-    /// It is being deleted.
     pub deleting: bool,
-    /// Since when.
+    /// When the deletion was requested.
     pub deleted: Option<Timestamp>,
-    /// It has a time to live, so no safeguard for its data may slow or block it.
+    /// The cluster has a time to live, so no safeguard for its data may slow or block it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_disposable: bool,
     /// What the manager has chosen about its volumes.
@@ -69,15 +64,13 @@ pub struct Observed {
     pub choice: VolumeChoice,
     /// The cluster in which its pods run.
     pub hosting: Hosting,
-    /// It has our finalizer.
     pub has_finalizer: bool,
-    /// Its other finalizers.
     pub other_finalizers: Vec<String>,
     /// The spec to follow: that of the user, or the last valid one.
     pub spec: HostedControlPlaneSpec,
     /// The errors of the user's spec by itself.
     pub errors: Vec<ValidationError>,
-    /// Which of the two `spec` is.
+    /// Whether `spec` is the user's or the last valid one.
     pub followed: FollowedSpec,
     /// When to look whether one of `errors` is gone, if that is not watched.
     pub retry: Option<Timestamp>,
@@ -85,13 +78,12 @@ pub struct Observed {
     pub take_over_blocker: Option<String>,
     /// The status that was written last.
     pub status: HostedClusterStatus,
-    /// Its Services, including those of a former type.
+    /// The cluster's Services, including those of a former type.
     pub services: Vec<Object<ServiceFact>>,
-    /// Its Ingress or TLSRoutes.
+    /// The cluster's Ingress or TLSRoutes.
     pub routes: Routes,
-    /// Its Secrets, and those that the spec refers to.
+    /// The cluster's Secrets, and those that the spec refers to.
     pub secrets: Vec<Object<SecretFact>>,
-    /// Its ConfigMaps.
     pub config_maps: Vec<Object<ConfigMapFact>>,
     /// The StatefulSet of the control plane.
     pub control_plane: Option<Object<StatefulSetFact>>,
@@ -101,15 +93,14 @@ pub struct Observed {
     pub pods: Vec<Object<PodFact>>,
     /// Pods of etcd.
     pub etcd_pods: Vec<Object<PodFact>>,
-    /// Pods of both that should exist.
+    /// The pods that either StatefulSet should have created.
     pub missing_pods: Option<MissingPods>,
     /// The restarts that are due and whose new pods the API server would refuse, at most one for each StatefulSet.
     pub refused_successors: Vec<RefusedSuccessor>,
-    /// PVCs of both.
+    /// The PVCs of both StatefulSets.
     pub claims: Vec<Object<PvcFact>>,
-    /// Its PodDisruptionBudgets, and those of users in its namespace.
+    /// The cluster's PodDisruptionBudgets, and those of users in its namespace.
     pub budgets: Vec<Object<BudgetFact>>,
-    /// Its NetworkPolicies.
     pub policies: Vec<Object<()>>,
     /// The nodes, if the endpoint is the address of one of them.
     pub nodes: Vec<Object<NodeFact>>,
@@ -172,22 +163,22 @@ pub struct Observed {
 /// The spec that a cluster follows (H-3).
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub enum FollowedSpec {
-    /// That of the user.
+    /// The user's spec.
     #[default]
     Current,
-    /// The recorded one.
+    /// The recorded last valid spec.
     LastValid {
         /// All errors of the user's spec.
         errors: Vec<ValidationError>,
         /// When to try that again, although it has not changed.
         retry: Option<Timestamp>,
-        /// It names another data source.
+        /// The user's spec names another data source.
         has_other_source: bool,
     },
 }
 
 impl FollowedSpec {
-    /// Whether it is that of the user.
+    /// Whether the user's spec is followed.
     pub fn is_current(&self) -> bool {
         matches!(self, Self::Current)
     }
@@ -206,7 +197,7 @@ pub struct WorkloadFacts {
 /// An object of somebody else under a name that this cluster needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForeignObject {
-    /// Its kind and name.
+    /// The kind and name of the object.
     pub object: String,
     /// Kind and name of its controlling owner.
     pub owner: Option<String>,
@@ -216,7 +207,6 @@ pub struct ForeignObject {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MissingPods {
-    /// Their names.
     pub names: Vec<String>,
     /// Cause and remedy for those that are refused.
     pub refusals: Vec<String>,
@@ -260,16 +250,12 @@ pub struct RefusedExpansion {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Request {
-    /// Its namespace.
     pub namespace: String,
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
 }
 
 impl Observed {
-    /// Where the data is.
     pub fn storage(&self) -> Storage<'_> {
         Storage::of(&self.spec, &self.source)
     }
@@ -289,7 +275,6 @@ impl Observed {
         self.etcd.iter().chain(&self.control_plane)
     }
 
-    /// The Secret of this name.
     pub fn secret(&self, name: &str) -> Option<&Object<SecretFact>> {
         self.secrets.iter().find(|secret| secret.name == name)
     }
@@ -299,17 +284,15 @@ impl Observed {
         self.secret(&encryption::secret_name(&self.metadata.name))
     }
 
-    /// The keys in it.
+    /// The encryption keys.
     pub(crate) fn keyring(&self) -> Option<&pki::KeyringFact> {
         self.key_secret()?.fact.keyring.as_deref()
     }
 
-    /// The Service of this name.
     pub fn service(&self, name: &str) -> Option<&Object<ServiceFact>> {
         self.services.iter().find(|service| service.name == name)
     }
 
-    /// The ConfigMap of this name.
     pub fn config_map(&self, name: &str) -> Option<&Object<ConfigMapFact>> {
         self.config_maps.iter().find(|map| map.name == name)
     }
@@ -350,7 +333,7 @@ impl Observed {
         self.push_failed.as_ref().filter(|failure| failure.digest == digest)
     }
 
-    /// Whether it has failed and the next attempt is not due yet.
+    /// Whether the push of the configuration with this digest has failed and the next attempt is not due yet.
     pub(crate) fn push_waits(&self, digest: &str) -> bool {
         self.push_failure(digest).is_some_and(|failure| failure.again > self.now)
     }

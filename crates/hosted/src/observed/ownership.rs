@@ -6,29 +6,29 @@ use super::labels::{CLUSTER_UID, ClusterMetadata};
 /// What the controlling owner and the labels of an object say about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ownership {
-    /// This Cluster, or its root owner, controls it.
+    /// This Cluster, or its root owner, controls the object.
     Ours,
-    /// It was generated for this Cluster and has lost its owner.
+    /// The object was generated for this Cluster and has lost its owner.
     Orphaned,
-    /// It was generated for an earlier Cluster of this name and has no owner, as after a restore.
+    /// The object was generated for an earlier Cluster of this name and has no owner, as after a restore.
     Inherited,
-    /// It has no owner, and of our labels only that with the name of the cluster.
+    /// The object has no owner, and of our labels only that with the name of the cluster.
     Unmarked,
     /// A deleted Cluster of this name controls it, so garbage collection will delete it.
     FormerCluster,
     /// A user or a tool such as cert-manager has created it.
     UserSupplied,
-    /// It is another cluster's.
+    /// The object belongs to another cluster.
     Foreign,
 }
 
 impl Ownership {
-    /// Whether it was generated for this very Cluster, so that it may be deleted.
+    /// Whether the object was generated for this very Cluster, so that it may be deleted.
     pub fn is_own(self) -> bool {
         matches!(self, Self::Ours | Self::Orphaned)
     }
 
-    /// Whether it was generated for a Cluster of this name, and stays.
+    /// Whether the object was generated for a Cluster of this name, and stays.
     pub fn is_generated(self) -> bool {
         self.is_own() || self == Self::Inherited
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::facts::{Object, PodFact};
 
-/// It is empty if the nodes cannot be read.
+/// The nodes of a cluster's pods; empty if the nodes cannot be read.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Placement {
@@ -20,7 +20,7 @@ pub struct Placement {
     pub down: usize,
     /// Since when at least half of them have been Ready.
     pub most_ready_since: Option<Timestamp>,
-    /// They are in more than one zone.
+    /// The nodes are in more than one zone.
     pub has_zones: bool,
     /// The PVCs of etcd that no pod can mount any more, each with the node to which it is tied.
     pub stranded_claims: BTreeMap<String, String>,
@@ -30,7 +30,7 @@ pub struct Placement {
     /// The user of restricted pods in their namespace, if that has been read. It does not depend on the nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<PodUser>,
-    /// That namespace is known to enforce the Pod Security level `restricted`.
+    /// The namespace of the pods is known to enforce the Pod Security level `restricted`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub refuses_root: bool,
     /// What is known of a new image on one of the nodes. It does not depend on reading them either.
@@ -42,9 +42,9 @@ pub struct Placement {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct LocalData {
-    /// Its name.
+    /// The name of the node.
     pub node: String,
-    /// It is cordoned, which is all that a drain shows.
+    /// The node is cordoned, which is all that a drain shows.
     pub is_draining: bool,
     /// Another node takes new pods.
     pub has_alternative: bool,
@@ -56,7 +56,7 @@ pub type Tie = (String, String);
 /// The trials of new images (H-141).
 #[derive(Clone, Debug, Default)]
 pub struct ImageCheckFacts {
-    /// Their pods.
+    /// The pods that try the images.
     pub pods: Vec<Object<PodFact>>,
     /// Why a quota or a policy refuses the pod that is due.
     pub refusal: Option<String>,
@@ -64,7 +64,6 @@ pub struct ImageCheckFacts {
     pub variant: usize,
 }
 
-/// One node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Host {
@@ -72,10 +71,9 @@ pub struct Host {
     pub down_since: Option<Timestamp>,
     /// Since when it has been Ready.
     pub ready_since: Option<Timestamp>,
-    /// It takes no new pods.
+    /// A cordoned node takes no new pods.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_cordoned: bool,
-    /// Its zone.
     pub zone: Option<String>,
 }
 

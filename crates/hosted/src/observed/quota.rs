@@ -30,7 +30,8 @@ impl<'a> Shortage<'a> {
         self.exceeded_by(self.used).next().is_none()
     }
 
-    /// The same once one pod has the `new` template in place of the `old` one. CPU is compared in whole cores.
+    /// Whether the pods would be admitted once one pod has the `new` template in place of the `old` one. CPU is
+    /// compared in whole cores.
     pub fn admits_change(self, old: &Value, new: &Value) -> bool {
         let [old, new] = [old, new].map(|template| &main_container(&template["spec"])["resources"]);
         self.exceeded_by(self.used).all(|(name, used, limit)| {

@@ -47,7 +47,8 @@ impl ClusterMetadata {
     }
 }
 
-/// Annotation by users: start without the lost data.
+/// Annotation of a Cluster, by users: start without the lost data. Its value is the [`token`] of the loss, ten
+/// hexadecimal digits.
 pub const START_EMPTY: &str = "k0smotron.io/start-empty";
 
 /// The value of [`START_EMPTY`] for this loss. After the fresh start the mark is another one, and so is this.

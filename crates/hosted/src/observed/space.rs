@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// What this process knows about that.
+/// What this process knows about the size of the database.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Space {
@@ -53,7 +53,7 @@ impl Usage {
 pub struct Database {
     /// The name of its pod.
     pub pod: String,
-    /// Its size. Versions before 3.6 do not tell their quota, which is 0 then.
+    /// The size of the database. Versions before 3.6 do not tell their quota, which is 0 then.
     pub size: api::DatabaseSize,
     /// The member is the leader.
     pub leader: bool,

@@ -14,8 +14,8 @@ pub struct VolumeChoice {
 pub enum ChosenClaim {
     /// The user's spec has neither a type nor a PVC.
     Whole,
-    /// It has a PVC, but no type.
+    /// The spec has a PVC, but no type.
     Type,
-    /// It says `emptyDir`, but the database has been moved from there.
+    /// The spec says `emptyDir`, but the database has been moved from there.
     Moved,
 }

@@ -12,7 +12,7 @@ use crate::resources::inventory::{Item, Kind};
 use crate::resources::routes::{self, Route, desired_routes};
 
 impl Reader<'_> {
-    /// Finds them, and the objects that are missing. Those that the caches know are not read again.
+    /// Finds the objects of others, and the objects that are missing. Those that the caches know are not read again.
     pub(crate) async fn read_foreign_objects(
         &self,
         observed: &mut Observed,

@@ -1,5 +1,5 @@
-//! How far the observation of a cluster goes. `observe` stops by this answer and `plan` branches on it, so that no rule
-//! takes what was not read for absent.
+//! How far the observation of a cluster goes. `observe` stops by this answer and `plan` branches on it, so that no
+//! operation takes what was not read for absent.
 
 use takeover::hosted::TakeOverBlocker;
 
@@ -13,7 +13,7 @@ pub enum Extent {
     Obstructed(TakeOverBlocker),
     /// The cluster is being deleted.
     Deletion,
-    /// Its objects in a hosting cluster may be those of another Cluster.
+    /// The cluster's objects in a hosting cluster may be those of another Cluster.
     WithoutRootOwner,
     /// Objects of a deleted cluster of this name still exist.
     FormerCluster,

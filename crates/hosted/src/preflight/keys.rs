@@ -7,7 +7,7 @@ use crate::observed::Observed;
 use crate::resources::inventory::is_config_revision;
 use crate::resources::keyring::{KEYS, fingerprint};
 
-/// The wanted generation. The last valid spec may be older than the keys.
+/// The desired generation. The last valid spec may be older than the keys.
 pub fn generation(observed: &Observed) -> Option<i32> {
     observed.spec.key_generation().max(observed.keyring().map(|ring| ring.generation))
 }

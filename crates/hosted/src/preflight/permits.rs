@@ -30,7 +30,7 @@ pub enum Urgency {
     Urgent,
     /// The pod does not work anyway.
     Repair,
-    /// The same, and no deleted PVC ends with it.
+    /// The pod does not work anyway, and no deleted PVC ends with it.
     SafeRepair,
 }
 
@@ -144,7 +144,7 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::WindowClosed,
 ];
 
-/// The table.
+/// The table of permits.
 #[allow(clippy::enum_glob_use)] // it reads as a table only without the prefixes
 pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
     use {Blocker::*, Disruption::*, StatefulSetRole::*, Urgency::*};

@@ -4,7 +4,8 @@
 //! 2. `Checking`: stop all pods, and try the survivor's database on a copy. Cancel if the confirmation is withdrawn, if the
 //!    quorum returns before the pods have stopped, or if a PVC would end with its pod.
 //! 3. `Rewriting`: make the survivor the only member of a new etcd, and record that.
-//! 4. `Starting`: when an API server is Ready, the rules for members delete the other PVCs. Then end, so that they add members.
+//! 4. `Starting`: when an API server is Ready, the membership steps delete the other PVCs. Then end, so that they add
+//!    members.
 
 use api::quorum::{RECOVER_ETCD, RecoveryOffer};
 use api::reasons::cluster::restoring as reasons;
@@ -24,7 +25,7 @@ use crate::storage::deleted;
 const KILLING: SignedDuration = SignedDuration::from_secs(20);
 
 impl QuorumStep {
-    /// What it needs a permit for.
+    /// What the step needs a permit for.
     pub fn disruption(&self) -> Option<Disruption> {
         match self {
             Self::Begin(_) => Some(Disruption::RecoverQuorum),
@@ -45,7 +46,7 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     let (record, recovery) = (etcd.record.as_ref()?, observed.quorum_recovery());
     let step = |step| Some(Next::Write(step));
     let name = recovery.as_ref().and_then(|it| it.pod(&observed.names()));
-    // One that is ending is of an attempt that was cancelled.
+    // A pod that is ending is of an attempt that was cancelled.
     let (pod, former): (Vec<_>, Vec<_>) =
         observed.quorum.pods.iter().partition(|pod| Some(&pod.name) == name.as_ref() && !pod.deleting);
     if let Some(pod) = former.iter().find(|pod| !pod.deleting) {
@@ -59,12 +60,15 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     };
     let end = QuorumStep::Record(Box::new(record.clone()), None);
     let Some(name) = name else {
+        // The other members' PVCs are deleted only once the survivor serves, and the recovery lasts until they are
+        // gone, so that no new member starts on the data of the former etcd.
         let are_deleted = etcd.claims.iter().all(|claim| !record.retired.contains(&claim.uid));
         return step(end).filter(|_| observed.ready() > 0 && are_deleted);
     };
     if is_cancelled(observed, record, &recovery) {
         return step(end);
     }
+    // The survivor's database must not be touched while its member runs, and no former member may go on serving.
     let earlier = observed.now - KILLING;
     let stopping = unless_gone(earlier, observed.control_plane.as_ref(), &observed.pods)
         .or_else(|| unless_gone(earlier, observed.etcd.as_ref(), &observed.etcd_pods));
@@ -90,6 +94,7 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     }
     let Some(pod) = pod.first() else { return step(QuorumStep::CreatePod(name)) };
     match (pod.fact.ready_since, pod.fact.cause(), recovery.stage) {
+        // The check has passed on a copy. The real database is rewritten only after that is recorded.
         (Some(_), _, Stage::Checking) => step(QuorumStep::Record(
             Box::new(record.clone()),
             Some(QuorumRecovery { stage: Stage::Rewriting, ..recovery }),
@@ -138,6 +143,7 @@ fn is_cancelled(observed: &Observed, record: &MembersRecord, recovery: &QuorumRe
     let is_desired = observed.metadata.annotations.get(RECOVER_ETCD) == Some(&recovery.confirmation)
         && !EtcdReadiness::of(observed, Some(record)).has_quorum()
         && deleted::of(observed).is_none();
+    // A rewrite cannot be undone, so after the check only the loss of the survivor's PVC ends the recovery.
     !has_volume || (recovery.stage == Stage::Checking && !is_desired)
 }
 

@@ -19,6 +19,8 @@ pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -
         record.members.iter().map(|it| finding(observed, etcd, &it.name, answers.get(&it.name))).collect();
     let usable: Vec<_> = members.iter().filter(|it| it.problem.is_none()).collect();
     let answering = members.iter().filter(|it| it.revision.is_some()).count();
+    // A recovery discards the data of all members but one. It is refused if that one may be corrupt, or if etcd can
+    // regain its quorum without any loss.
     let survivor = if answers.values().any(|it| it.has_corruption_alarm) {
         Err("etcd has the alarm CORRUPT, so the data of any member may be wrong; restore a Snapshot"
             .to_owned())
@@ -35,13 +37,15 @@ pub fn offer(observed: &Observed, etcd: &Membership, blocker: Option<Blocker>) -
     } else if let Some(blocker) = blocker {
         Err(explain(observed, blocker))
     } else {
-        // Of equal members the first, because fewer pods start beside it.
+        // The highest revision loses the fewest writes. Of equal members the first wins, because fewer pods start
+        // beside it.
         usable.iter().rev().max_by_key(|it| it.revision).ok_or_else(|| {
             "no member with data answers, so there is nothing to recover from; get a member running again, \
              or restore a Snapshot"
                 .to_owned()
         })
     };
+    // The confirmation covers the survivor's PVC and revision, so consent for one state of the data fits no other.
     let confirmation = survivor.as_ref().ok().map(|it| {
         let claim = observed.etcd_claim(&it.name).map(|claim| &claim.uid);
         digest(&json!([observed.metadata.uid, record.cluster, claim, it.revision]))[..10].to_owned()
@@ -54,6 +58,7 @@ fn finding(observed: &Observed, etcd: &Membership, name: &str, answer: Option<&A
     let pod = observed.etcd_pods.iter().find(|pod| pod.name == name);
     let problem = match answer {
         Some(_) if etcd.has_durable_data(name) => None,
+        // The member still answers, but a recovery stops its pod, and its data would end with the pod.
         Some(_) => Some("its PVC has been deleted or replaced".to_owned()),
         None if !etcd.has_durable_data(name) => Some("its volume is lost".to_owned()),
         None => {

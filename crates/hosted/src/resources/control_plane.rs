@@ -51,7 +51,7 @@ pub fn stateful_set(
     set_of(desired, Component::ControlPlane, replicas, claims, template)
 }
 
-/// The same for the control plane or for etcd.
+/// The StatefulSet of the control plane or of etcd.
 pub(crate) fn set_of(
     desired: &Desired<'_>,
     component: Component,

@@ -34,7 +34,6 @@ pub(crate) const ETCD: Target<'static> = ("StatefulSet", "etcd");
 
 /// An object after all changes.
 pub struct Customised {
-    /// The object.
     pub object: DynamicObject,
     /// The fields whose changes have no effect.
     pub restored: Vec<String>,

@@ -56,7 +56,7 @@ pub fn members(desired: &Desired<'_>, record: &MembersRecord) -> DynamicObject {
     members_as(desired, record, record.text())
 }
 
-/// That ConfigMap with this text in `members.json`.
+/// The ConfigMap of the members with this text in `members.json`.
 pub(crate) fn members_as(desired: &Desired<'_>, record: &MembersRecord, text: String) -> DynamicObject {
     let mut data = record.files(&peers(desired));
     data.insert("members.json".to_owned(), text);

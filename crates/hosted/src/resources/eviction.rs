@@ -10,7 +10,7 @@ const SCRATCH: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volu
 const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 
-/// Adds that to a pod template.
+/// Adds the settings about eviction to a pod template.
 pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
     if matches!(desired.storage.location(), Location::Pod | Location::Node) {
         template["metadata"]["annotations"][SAFE_TO_EVICT] = json!("false");

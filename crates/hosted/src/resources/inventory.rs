@@ -111,7 +111,7 @@ pub fn needs_data_record(spec: &api::HostedControlPlaneSpec) -> bool {
     (spec.backup.is_some() || spec.snapshot_to_restore().is_some()) && spec.backup_source().is_ok()
 }
 
-/// Those that the spec needs.
+/// The generated objects that the spec needs.
 pub fn needed(desired: &Desired<'_>) -> impl Iterator<Item = Item> + use<> {
     all(desired).into_iter().filter(|item| item.is_needed)
 }

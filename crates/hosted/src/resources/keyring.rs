@@ -27,7 +27,7 @@ pub(crate) fn add_config_file(template: &mut Value, key: &str, path: &str) {
     }
 }
 
-/// The stamp of a pod template.
+/// The fingerprint of the encryption keys in a pod template.
 pub fn fingerprint(template: &Value) -> &str {
     template["metadata"]["annotations"][KEYS].as_str().unwrap_or(Keyring::PLAIN)
 }

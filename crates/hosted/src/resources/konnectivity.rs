@@ -15,7 +15,7 @@ const AGENT: &str = "konnectivity-agent";
 /// The user of the server, and the audience of the agents' tokens.
 const SERVER: &str = "system:konnectivity-server";
 
-/// Whether the cluster needs them.
+/// Whether the cluster needs these agents in place of those of k0s.
 pub fn is_needed(desired: &Desired<'_>) -> bool {
     desired.spec.routing().is_some()
         && !Feature::KonnectivityAddress.in_version(&desired.version)

@@ -1,4 +1,4 @@
-//! Layer 2: the generated objects, each built by a pure function. They have the form in which the API server stores them, so
+//! The generated objects, each built by a pure function. They have the form in which the API server stores them, so
 //! that an object that is as it should be is recognised without a request.
 
 mod audit;

@@ -77,7 +77,7 @@ fn prometheus(desired: &Desired<'_>, discovered: &Discovered<'_>) -> Value {
     json!({"global": {"scrape_interval": "10s"}, "scrape_configs": jobs})
 }
 
-/// It is a single process, so that no worker keeps the port when it has crashed.
+/// nginx runs as a single process, so that no worker keeps the port when it has crashed.
 fn nginx(discovered: &Discovered<'_>) -> String {
     let has_ipv6 = discovered.cluster_ips.iter().any(|ip| ip.contains(':'));
     let listen =
@@ -156,7 +156,7 @@ pub fn add_to(template: &mut Value, desired: &Desired<'_>) {
     json_patch::merge(&mut template["metadata"]["annotations"], &annotations);
 }
 
-/// It has requests, because an autoscaler ignores a pod with a container that has none.
+/// A sidecar has requests, because an autoscaler ignores a pod with a container that has none.
 fn container(name: &str, image: &str, program: &[&str], port: u16, memory: &str, mounts: &[Value]) -> Value {
     json!({
         "name": name,

@@ -14,7 +14,7 @@ use crate::observed::labels::Component;
 
 /// The name of the claim template.
 pub(crate) const CLAIM: &str = "nats-data";
-/// Where its volume is mounted.
+/// Where the volume of NATS is mounted.
 pub(crate) const DATA: &str = "/nats-data";
 /// Where the configuration and the certificate are mounted.
 pub(crate) const FILES: &str = "/run/k0smotron/nats";

@@ -36,12 +36,10 @@ const READINESS: Probe = Probe {
     report: r#"answer=${answer#*[[]-]}; echo "${answer%%\\n*}""#,
 };
 
-/// The startup probe.
 pub fn startup(desired: &Desired<'_>, api: u16) -> Value {
     render(desired.probes_anonymously(), api, &STARTUP)
 }
 
-/// The readiness probe.
 pub fn readiness(desired: &Desired<'_>, api: u16) -> Value {
     render(desired.probes_anonymously(), api, &READINESS)
 }

@@ -19,7 +19,7 @@ const LINES: &str = r#"    if grep -q '^time="[^"]*" level=error msg="unable to 
     fi
 "#;
 
-/// They read the log of k0s from standard input, and expect its process ID in `$self`.
+/// The lines read the log of k0s from standard input, and expect its process ID in `$self`.
 pub fn lines(version: &Version) -> &'static str {
     if version.numbers() >= WAITS_FOR_AUTOPILOT { LINES } else { "" }
 }

@@ -11,7 +11,8 @@ use super::nats;
 use crate::desired::Desired;
 use crate::observed::facts::{Object, StatefulSetFact, list};
 
-/// Annotation of a Cluster: the IDs for its namespace, which count while that cannot be read. Restricted pods have it too.
+/// Annotation of a Cluster and of its restricted pods: the IDs for its namespace, as `<user>:<group>`. The Cluster's
+/// value counts while the namespace cannot be read.
 pub const POD_USER: &str = "k0smotron.io/pod-user";
 
 /// The program in the recommended image that runs its arguments under a seccomp filter.
@@ -76,7 +77,7 @@ pub fn apply(template: &mut Value, desired: &Desired<'_>) {
     }
 }
 
-/// The same for the control plane, with the directories that k0s must be able to write.
+/// Restricts the pod template of the control plane, with the directories that k0s must be able to write.
 pub(crate) fn add_to(template: &mut Value, desired: &Desired<'_>) {
     if !desired.spec.is_restricted() {
         return;

@@ -11,17 +11,13 @@ use crate::observed::labels::Component;
 
 /// An Ingress or a TLSRoute.
 pub struct Route<'a> {
-    /// Its name.
     pub name: String,
-    /// Its host names.
     pub hosts: Vec<Host>,
-    /// What it is.
     pub kind: Kind<'a>,
 }
 
 /// The kind of a route, with its settings.
 pub enum Kind<'a> {
-    /// The Ingress.
     Ingress(&'a Ingress),
     /// The TLSRoute to this port, in this `apiVersion`.
     Tls(&'a Gateway, Port, &'a str),
@@ -90,7 +86,6 @@ impl Route<'_> {
         }
     }
 
-    /// The object.
     pub fn object(&self, desired: &Desired<'_>) -> DynamicObject {
         match self.kind {
             Kind::Ingress(settings) => self.ingress(desired, settings),
@@ -98,7 +93,7 @@ impl Route<'_> {
         }
     }
 
-    /// It has no `tls`, because that would make the ingress controller terminate TLS.
+    /// The Ingress has no `tls`, because that would make the ingress controller terminate TLS.
     fn ingress(&self, desired: &Desired<'_>, settings: &Ingress) -> DynamicObject {
         let rule = |host: &Host| {
             let service = json!({"name": desired.service_name(), "port": {"name": host.port.name()}});

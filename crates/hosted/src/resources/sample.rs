@@ -33,7 +33,7 @@ pub fn template(desired: &Desired<'_>, target: Target<'_>) -> Value {
     with_address(desired, |discovered| control_plane::template(desired, discovered, &config))
 }
 
-/// It has an annotation as every real one has, because a JSON patch can add only to a map that exists.
+/// The sample template has an annotation as every real one has, because a JSON patch can add only to a map that exists.
 pub fn as_new(body: Value) -> Template {
     Template { body, annotations: [(INPUTS.to_owned(), String::new())].into(), is_new: true }
 }

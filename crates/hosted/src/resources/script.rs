@@ -85,7 +85,7 @@ fn has_usual_database(desired: &Desired<'_>) -> bool {
         && !k0s::flags(&desired.spec.control_plane_flags).iter().any(moves_it)
 }
 
-/// Makes a stored template without the hold, whose k0s may be older than the wanted one, safe for a restored database.
+/// Makes a stored template without the hold, whose k0s may be older than the desired one, safe for a restored database.
 pub(crate) fn add_hold(desired: &Desired<'_>, template: &mut Value) {
     if template["spec"]["containers"][0]["args"][0] == "/bin/sh"
         && let Some(Value::String(script)) = template.pointer_mut(SCRIPT)
@@ -121,7 +121,6 @@ pub fn found_no_data(pod: &Object<PodFact>) -> bool {
         .is_some_and(|problem| problem.exit_code == Some(NO_DATA) && !problem.is_of_another_container)
 }
 
-/// The script.
 fn generated(desired: &Desired<'_>) -> String {
     let (guard, hold) = (guard(desired).unwrap_or_default(), hold(desired, Some(&desired.version)));
     let remove_stale = if matches!(desired.data, DataVolume::EmptyDir) { "" } else { REMOVE_STALE };

@@ -18,8 +18,8 @@ use crate::desired::Desired;
 use crate::observed::facts::{Object, PvcFact};
 use crate::observed::labels::{ClusterMetadata, Component};
 
-/// Annotation of a generated CA: the CAs are copied for kept PVCs at once, and not only at a rollout or the deletion.
-/// Stored CAs without it do not get it, so that a manager upgrade writes nothing.
+/// Annotation of the Secret of a generated CA: with `true`, the CAs are copied for kept PVCs at once, and not only at a
+/// rollout or the deletion. Stored CAs without it do not get it, so that a manager upgrade writes nothing.
 pub(crate) const KEEP_WITH_DATA: &str = "k0smotron.io/keep-with-data";
 
 /// The Secret of a CA, or of the key pair for service accounts.
@@ -64,7 +64,7 @@ pub fn pair(desired: &Desired<'_>, name: &str, pair: &PemPair, issued_for: Optio
     secret(desired, name, Component::Certificates, &pair_data(pair), issued_for, BTreeMap::new())
 }
 
-/// The same with the certificate of its CA.
+/// A Secret with a certificate, its private key, and the certificate of its CA.
 pub fn pair_with_ca(desired: &Desired<'_>, name: &str, pair: &PemPair, ca: &[u8]) -> DynamicObject {
     let mut data = vec![("ca.crt", ca)];
     data.extend(pair_data(pair));

@@ -15,22 +15,26 @@ use crate::observed::facts::{Object, PodFact, StatefulSetFact};
 pub use api::records::TEMPLATE_INPUTS as INPUTS;
 pub use api::records::TEMPLATE_LAYOUT as LAYOUT;
 
-/// Annotation: digest of the certificates of the CAs that the pods trust.
+/// Annotation of a StatefulSet: the digest of the certificates of the CAs that the pods trust.
 pub const TRUSTED_CAS: &str = "k0smotron.io/authorities";
-/// Annotation: the value of [`TRUSTED_CAS`], followed by the digest of each of those CAs.
+/// Annotation of the control plane's StatefulSet: the value of [`TRUSTED_CAS`], followed by the digest of each of those
+/// CAs, separated by commas.
 pub const EACH_CA: &str = "k0smotron.io/authority-digests";
-/// Annotation: digest of the address of the API for which the template was built.
+/// Annotation of a StatefulSet: the digest of the address of the API for which the template was built.
 pub const ENDPOINT: &str = "k0smotron.io/template-endpoint";
-/// Annotation: digest of the template as it was built. Another release finds out by it that it would build another one.
+/// Annotation of a StatefulSet: the digest of the template as it was built, by which another release finds out that it
+/// would build a different one.
 pub const RENDERED: &str = "k0smotron.io/template-rendered";
-/// Annotation: the network configuration with which the control plane was created, because k0s cannot change some of it
-/// later.
+/// Annotation of the control plane's StatefulSet: the network configuration with which it was created, as JSON. k0s
+/// cannot change some of it later.
 pub const NETWORK: &str = "k0smotron.io/network";
-/// Annotation: digest of the data source of kine for which the template was built.
+/// Annotation of a StatefulSet: the digest of the data source of kine for which the template was built.
 pub const DATA_SOURCE: &str = "k0smotron.io/template-data-source";
-/// Annotation: the template was built when the load balancer had an address in only one of two IP families.
+/// Annotation of a StatefulSet: `true` if the template was built when the load balancer had an address in only one of
+/// two IP families.
 const LACKS_A_FAMILY: &str = "k0smotron.io/template-lacks-ip-family";
-/// Annotation: the template was built because the API has a new address, at which older pods do not serve.
+/// Annotation of a StatefulSet: `true` if the template was built because the API has a new address, at which older pods
+/// do not serve.
 pub const MOVED: &str = "k0smotron.io/template-for-new-address";
 
 /// The layout of templates that this release builds.
@@ -39,16 +43,15 @@ const OUR_LAYOUT: &str = "1";
 /// A pod template and the annotations that say what it was built from.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Template {
-    /// The template.
     pub body: Value,
     /// Annotations of the StatefulSet.
     pub annotations: BTreeMap<String, String>,
-    /// It differs from the one that the StatefulSet has.
+    /// The template differs from the one that the StatefulSet has.
     pub is_new: bool,
 }
 
 impl Template {
-    /// The one that a StatefulSet has.
+    /// The template that a StatefulSet has.
     pub fn of(live: &Object<StatefulSetFact>) -> Self {
         let mut annotations = live.annotations.clone();
         annotations.remove(reconcile::STORED_FORM);
@@ -84,9 +87,8 @@ pub struct Candidate {
     pub network: Option<String>,
     /// Digest of the data source of kine, if the user has set one.
     pub data_source: Option<String>,
-    /// The template.
     pub body: Value,
-    /// It must not be used yet: the template that runs stays.
+    /// The candidate must not be used yet: the template that runs stays.
     pub held_back: bool,
 }
 
@@ -152,7 +154,7 @@ fn has_additions(stored: &Value, applied: &Value) -> bool {
     }
 }
 
-/// Whether it still does with this template.
+/// Whether this is still the pod template of the Go implementation.
 pub fn stays(template: &Template) -> bool {
     template.annotations.get(LAYOUT).is_some_and(|layout| layout == KEPT)
 }

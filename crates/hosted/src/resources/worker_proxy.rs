@@ -23,11 +23,12 @@ use crate::desired::Desired;
 const REVISION: &str = "k0smotron.io/revision";
 
 const NAME: &str = "k0smotron-haproxy";
-/// Its port on each worker.
+/// The proxy's port on each worker.
 const PORT: u16 = 7443;
-/// Its port on loopback. Only the proxy in `kube-system` opens it, so one in `default` stays until its successor listens.
+/// The proxy's readiness port on loopback. Only the proxy in `kube-system` opens it, so one in `default` stays until
+/// its successor listens.
 const READY_PORT: u16 = 7444;
-/// Annotation of its Secret: the namespace of the proxy in the manifest. Without it, that is `default`.
+/// Annotation of the proxy's Secret: the namespace of the proxy in the manifest. Without it, that is `default`.
 pub const NAMESPACE: &str = "k0smotron.io/proxy-namespace";
 /// The user of the official image.
 const USER: u32 = 99;

@@ -36,7 +36,7 @@ pub struct RestoreFacts {
     /// The Secrets of the backup that a move would leave behind; `None` outside Cluster API, and if the data stays in a
     /// hosting cluster.
     pub unmovable: Option<Vec<String>>,
-    /// Its Cluster of Cluster API is paused, although the cache does not show that yet.
+    /// The owning Cluster of Cluster API is paused, although the cache does not show that yet.
     pub is_paused: bool,
     /// What `spec.backup.before` depends on. It is read during a deletion too.
     pub before: snapshot_client::before::Facts,
@@ -44,14 +44,10 @@ pub struct RestoreFacts {
     pub backup_ready: Option<Condition>,
 }
 
-/// A Job.
 #[derive(Clone, Debug)]
 pub struct JobFact {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// How far it is.
     pub outcome: Outcome,
     /// Since when this process has known that it has failed.
     pub failed_since: Option<Timestamp>,
@@ -64,12 +60,10 @@ impl Observed {
         records.find(|map| map.name == self.names().data_record())
     }
 
-    /// That record.
     pub(crate) fn data_record(&self) -> Option<&DataRecord> {
         self.data_map()?.fact.data.as_deref()
     }
 
-    /// Its phase.
     pub(crate) fn data_phase(&self) -> DataPhase {
         self.data_record().map_or_default(|record| record.phase)
     }

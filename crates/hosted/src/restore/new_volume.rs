@@ -11,7 +11,7 @@ use crate::resources::inventory::Part;
 use crate::resources::{customise, sample};
 use crate::storage::{claims, volumes};
 
-/// Annotation of such a PVC: the restore that has created it.
+/// Annotation of the PVC that a restore fills: the confirmation of the restore that has created it.
 pub const CREATED_FOR: &str = "k0smotron.io/restore";
 
 /// The spec of the StatefulSet with the database, which may not exist yet.
@@ -34,7 +34,7 @@ pub fn set_spec(observed: &Observed, desired: &Desired<'_>) -> Value {
     set.data["spec"].take()
 }
 
-/// Its size in bytes.
+/// The size of the new PVC in bytes.
 pub fn capacity(observed: &Observed, desired: &Desired<'_>) -> Option<u64> {
     quantity::bytes(claim(observed, desired, "").data["spec"]["resources"]["requests"]["storage"].as_str()?)
 }

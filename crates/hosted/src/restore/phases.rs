@@ -55,11 +55,10 @@ pub enum DataStep {
 /// A Job that should exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DesiredJob {
-    /// Its name.
     pub name: String,
-    /// The Snapshot that it reads.
+    /// The Snapshot that the Job reads.
     pub snapshot: String,
-    /// It fills the PVC. Otherwise it only checks.
+    /// Whether the Job fills the PVC. Otherwise it only checks the Snapshot.
     pub fills: bool,
 }
 
@@ -79,7 +78,6 @@ pub struct Restore {
 }
 
 impl Restore {
-    /// Derives it.
     pub fn of(observed: &Observed, desired: &Desired<'_>) -> Self {
         let Some(record) = observed.data_record() else { return Self::default() };
         let rules = Rules { observed, desired, record, target: request::target(observed) };
@@ -89,6 +87,8 @@ impl Restore {
         let next = match record.phase {
             DataPhase::Serving | DataPhase::Starting => rules.serving(),
             DataPhase::Replacing => rules.replacing(),
+            // The user has withdrawn the request or named another Snapshot. Nothing has been deleted before
+            // `Replacing`, so the restore can still be cancelled.
             _ if is_cancelled => Self::record(DataRecord { snapshot: None, ..record.clone() }),
             DataPhase::Stopping => rules.stopping(),
             DataPhase::Stopped => rules.stopped(),
@@ -157,6 +157,9 @@ impl Rules<'_> {
             })
         };
         match target {
+            // A restore stops nothing until its Snapshot has passed the check, so that a bad Snapshot costs no
+            // downtime. Without a final Snapshot it also waits while stopping the pods would end the only PVCs with the
+            // data.
             Some(snapshot) => {
                 let unsaved = || {
                     self.unless_given_up(reasons::STOPPING, "no final Snapshot can be taken")
@@ -166,6 +169,7 @@ impl Rules<'_> {
                     .or_else(|| Some(Restore { job: self.finished_check(snapshot), ..unsaved()? }))
                     .unwrap_or_else(stop)
             }
+            // A hibernation without a final Snapshot needs no record, because its data stays on the PVCs.
             None if saves && hibernation::is_desired(observed) => stop(),
             None => Restore::default(),
         }
@@ -182,9 +186,10 @@ impl Rules<'_> {
         let Some(name) = &record.final_snapshot else { return go_on(DataPhase::Stopped, None) };
         let snapshot = observed.restore.snapshots.get(name);
         if snapshot.is_some() && !observed.pods.is_empty() {
-            // Somebody has started an API server since.
+            // Somebody has started an API server since, so the Snapshot may lack its writes. Take another.
             return go_on(DataPhase::Stopping, Some(self.new_name()));
         }
+        // The Snapshot is taken only when no API server can write any more, or the last writes would be missing.
         if let Some(waiting) = unless_gone(observed.now, observed.control_plane.as_ref(), &observed.pods) {
             return Restore::stopping(waiting);
         }
@@ -197,11 +202,14 @@ impl Rules<'_> {
         };
         let taking = wait(format!("the data is being saved as Snapshot {name}"), None);
         match snapshot.map(|it| (it, it.failure())) {
+            // A Snapshot that is being taken is awaited even past the deadline, because going on would stop etcd under it.
             Some((it, _)) if it.is_pending() => taking,
-            // A member without a quorum may lack the last writes.
+            // The Snapshot counts only if the quorum predates it: a member without a quorum may lack the last writes.
             Some((it, None)) if self.has_quorum_since(it.time()) => {
                 go_on(DataPhase::Stopped, Some(name.clone()))
             }
+            // An attempt was of no use, or the time is up, and the data is on deleted PVCs that end with their pods.
+            // Giving up as below would lose the database, so retry without a limit until the user discards the data.
             _ if (snapshot.is_some() || deadline.is_none())
                 && let Some(unsaved) = self.unless_given_up(
                     reasons::TAKING_FINAL_SNAPSHOT,
@@ -211,25 +219,32 @@ impl Rules<'_> {
                 // The pause doubles, because retention does not delete failed Snapshots during a restore.
                 let pause = |time: Timestamp| time.duration_since(record.since.unwrap_or(time)).max(RETRY);
                 match snapshot.map(|it| later(it.time(), pause(it.time()))) {
+                    // No Snapshot of this name exists yet, and a quorum is there to take it from.
                     None if self.has_quorum_since(Timestamp::MAX) => {
                         taking.with(DataStep::TakeFinal(name.clone()))
                     }
+                    // The pause is over. The next attempt needs a name of its own.
                     Some(None) => go_on(DataPhase::Stopping, Some(self.new_name())),
                     again => Restore { timer: again.flatten(), ..unsaved },
                 }
             }
-            // The second test ends the attempts if the Snapshot cannot even be created.
+            // Ask for the Snapshot once etcd has a quorum. The time limit ends the attempts if the Snapshot cannot even
+            // be created.
             None if self.has_quorum_since(Timestamp::MAX)
                 && record.since.and_then(|it| later(it, FINAL_TIMEOUT * 2)).is_some() =>
             {
                 taking.with(DataStep::TakeFinal(name.clone()))
             }
+            // Out of time: stop without a final Snapshot. The PVCs are then the only copy, and a restore leaves their
+            // deletion to the user (H-91).
             _ if deadline.is_none() => go_on(DataPhase::Stopped, None),
             Some((it, failure)) => match (failure, later(it.time(), RETRY)) {
+                // A restore does not retry, because the database that cannot be saved may be what it is meant to replace.
                 (Some(_), _) if restores => go_on(DataPhase::Stopped, None),
                 (Some((_, why)), again @ Some(_)) => {
                     wait(format!("Snapshot {name} failed, and another follows: {why}"), again)
                 }
+                // The pause after a failure is over, or the Snapshot was taken without a lasting quorum: take another.
                 _ => go_on(DataPhase::Stopping, Some(self.new_name())),
             },
             None => wait("the final Snapshot waits for a quorum of etcd".to_owned(), deadline),
@@ -241,10 +256,12 @@ impl Rules<'_> {
         let is_outdated =
             record.final_snapshot.is_some() && !observed.pods.is_empty() && copies::are_here(observed);
         match target {
+            // An API server has been started on the PVCs, so the final Snapshot may lack its writes. Forget it, or it
+            // would justify deleting PVCs with newer data.
             _ if is_outdated => Restore::record(record.serving()),
             Some(snapshot) => self.before_replacing(snapshot),
             None if hibernation::is_desired(observed) => self.unless_down().unwrap_or_default(),
-            // Only the record shows whose they are, until they have been taken back.
+            // Only the record shows whose the restored PVCs are, until they have been taken back.
             None if claims::with_data(observed).any(|it| !it.deleting && is_restored(observed, it)) => {
                 Restore::default()
             }

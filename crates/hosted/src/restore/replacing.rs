@@ -38,6 +38,7 @@ impl Rules<'_> {
         if let Err(why) = request::fit(observed, desired, stored, request::is_copy(observed, snapshot)) {
             return Some(self.failure(snapshot, &why));
         }
+        // The record names a Snapshot only after its check has passed. In `Starting` it names that of the last restore.
         if record.phase != DataPhase::Starting && record.snapshot.as_deref() == Some(snapshot) {
             return None;
         }
@@ -58,6 +59,8 @@ impl Rules<'_> {
         if record.snapshot.is_none() {
             return Restore::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
         }
+        // The manager deletes only PVCs whose data is in the final Snapshot, or that have none. Any other may be the
+        // last copy of something, so the user must delete it (H-91).
         let (expendable, others): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| copies::is_expendable(observed, claim));
         let waiting = self.unless_down().or_else(|| self.unless_deleted_by_user(&others));
@@ -67,6 +70,7 @@ impl Rules<'_> {
     fn commit(self, snapshot: &str, released: &[&Object<PvcFact>]) -> Restore {
         let mut record = self.record.clone();
         (record.phase, record.snapshot) = (DataPhase::Replacing, Some(snapshot.to_owned()));
+        // Releasing by uid ensures that a PVC which takes the same name later is never deleted.
         record.released.extend(released.iter().map(|claim| claim.uid.clone()));
         if let Some(stored) = self.observed.stored(snapshot) {
             record.prefix = stored.etcd_prefix.clone().unwrap_or(record.prefix);
@@ -87,6 +91,7 @@ impl Rules<'_> {
                 format!("ConfigMap {} names no Snapshot; restore one again", desired.names.data_record());
             return Restore::report(reasons::RESTORE_FAILED, message);
         };
+        // Nothing is deleted or filled while the Snapshot is unusable, or while a pod could still use the volumes.
         if let Some(waiting) = self.unless_checked(snapshot).or_else(|| self.unless_down()) {
             return waiting;
         }
@@ -94,6 +99,8 @@ impl Rules<'_> {
         let is_released = |claim: &Object<PvcFact>| claim.deleting || record.released.contains(&claim.uid);
         let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(observed, desired)
             .partition(|claim| claim.annotation(CREATED_FOR) == Some(&restore) && !is_released(claim));
+        // The user has chosen another Snapshot. A PVC of the abandoned restore has only data from a Snapshot, so it is
+        // released too.
         if record.snapshot.as_deref() != Some(snapshot) {
             return self.commit(snapshot, &new);
         }
@@ -105,11 +112,13 @@ impl Rules<'_> {
             );
             return if claim.deleting { waiting } else { waiting.with(DataStep::DeleteClaims) };
         }
+        // An old PVC that is not released may have data that no Snapshot has, and a pod would start on it.
         if let Some(waiting) = self.unless_deleted_by_user(&old) {
             return waiting;
         }
         let filling =
             Restore::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
+        // The keys come before the data, which no API server could use without its CAs and encryption keys.
         if !request::missing_keys(observed, desired).is_empty() || keys::lacks_restored_keys(observed) {
             return filling.with(DataStep::RestoreKeys(snapshot.to_owned()));
         }
@@ -120,7 +129,8 @@ impl Rules<'_> {
                 snapshot: record.snapshot.clone(),
                 ..record.serving()
             };
-            // After a move the cluster goes on where it stopped.
+            // Waking up from its own final Snapshot, as after a move, is not counted as a restore: the cluster goes on
+            // where it stopped, and its tokens stay valid.
             if record.final_snapshot != record.snapshot || observed.spec.snapshot_to_restore() == target {
                 (next.restores, next.restored) = (record.restores.saturating_add(1), record.snapshot.clone());
                 (next.has_old_tokens, next.moved_with) = (true, None);

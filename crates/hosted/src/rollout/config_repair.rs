@@ -13,10 +13,10 @@ use crate::preflight::permits::StatefulSetRole;
 use crate::resources::config::{self, DYNAMIC_PART};
 use crate::resources::template::{self, Candidate, INPUTS, Template};
 
-/// Annotation of the StatefulSet: the digest of the dynamic part that last needed one.
+/// Annotation of the control plane's StatefulSet: the digest of the dynamic part that last needed a new file.
 pub const ANNOTATION: &str = "k0smotron.io/config-correction";
 
-/// Its value.
+/// The value of [`ANNOTATION`].
 pub fn of(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     let set = observed.control_plane.as_ref()?;
     due(observed, desired, set).or_else(|| set.annotation(ANNOTATION).map(str::to_owned))

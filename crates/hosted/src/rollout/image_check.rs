@@ -21,14 +21,14 @@ const TRY_AGAIN: SignedDuration = SignedDuration::from_secs(30);
 
 /// The check that a new template needs.
 pub struct ImageCheck {
-    /// The pod that does it.
+    /// The pod that tries the image.
     pub pod: DynamicObject,
     /// All forms of that pod, of which the namespace may admit only some.
     pub variants: Vec<DynamicObject>,
     pub state: State,
 }
 
-/// How far it is.
+/// How far the check is.
 #[derive(Debug, PartialEq, Eq)]
 pub enum State {
     /// The pod is to be created.
@@ -39,7 +39,7 @@ pub enum State {
     Failed(String),
     /// The node has no room for the pod, which is replaced at this time. The text has cause and remedy.
     TurnedAway(String, Timestamp),
-    /// It has passed, or cannot be made. The pod stays until the template is applied, which may wait for a Snapshot.
+    /// The check has passed, or cannot be made. The pod stays until the template is applied, which may wait for a Snapshot.
     Over,
 }
 
@@ -139,7 +139,7 @@ pub fn is_running(observed: &Observed, image: &str) -> bool {
     observed.pods.iter().any(|it| it.fact.image == image && it.fact.running_since.is_some())
 }
 
-/// Whether the wanted image gives way to the official one (H-172).
+/// Whether the desired image gives way to the official one (H-172).
 pub fn is_missing(observed: &Observed, desired: &Desired<'_>) -> bool {
     let mut pods = observed.pods.iter().chain(&observed.placement.image_check.pods);
     pods.any(|pod| pod.fact.image == desired.image && gives_way(observed, &pod.fact))

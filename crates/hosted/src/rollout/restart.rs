@@ -30,9 +30,7 @@ const BEFORE_END_OF_COPY: SignedDuration = SignedDuration::from_hours(30 * 24);
 
 /// What decides about restarts of the pods of one StatefulSet.
 pub struct Rollout<'a> {
-    /// The StatefulSet.
     pub set: &'a Object<StatefulSetFact>,
-    /// Its pods.
     pub pods: &'a [&'a Object<PodFact>],
     /// The desired number of pods.
     pub replicas: i32,
@@ -42,7 +40,7 @@ pub struct Rollout<'a> {
     pub expiry: Expiry,
     /// Pods that were created before this time are restarted once it has passed (`spec.rollout.after`).
     pub after: Option<Timestamp>,
-    /// The same for single pods, by their name, whose file system grows only when it is mounted again (H-35).
+    /// Such a time for single pods, by their name, whose file system grows only when it is mounted again (H-35).
     pub remount: &'a BTreeMap<String, Timestamp>,
     /// The pod that restarts last, because it is the leader of etcd.
     pub last: Option<&'a str>,
@@ -52,7 +50,6 @@ pub struct Rollout<'a> {
     pub deadline: SignedDuration,
     /// When the window for restarts opens, if it is closed (H-70).
     pub closed_until: Option<Timestamp>,
-    /// The time.
     pub now: Timestamp,
 }
 
@@ -63,11 +60,8 @@ pub enum Restart {
     Nothing,
     /// Delete this pod, for this reason.
     Pod {
-        /// Its name.
         name: String,
-        /// Its uid.
         uid: String,
-        /// Why.
         why: &'static str,
         /// The pod does not work, so it is restarted without regard to the other pods (H-24).
         repair: bool,

@@ -26,11 +26,13 @@ use crate::resources::etcd::minor;
 use crate::resources::inputs;
 use crate::resources::template::{self, DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
 
-/// Annotation: the template before this one, until a pod of this one has been Ready.
+/// Annotation of a StatefulSet: the previous template as the JSON of a [`LastGood`], until a pod of the present
+/// template has been Ready.
 pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
-/// Annotation: only the image of that template, if the template cannot return.
+/// Annotation of a StatefulSet: only the image of the previous template, if that template cannot return.
 const LAST_GOOD_IMAGE: &str = "k0smotron.io/last-good-image";
-/// Annotation: the template that was rolled back, for as long as the spec asks for it.
+/// Annotation of a StatefulSet: the digest of the template that was rolled back and the cause, as the JSON of a
+/// [`Failed`]. It stays for as long as the spec asks for that template.
 const FAILED: &str = "k0smotron.io/failed-template";
 /// Annotations that the former template must share, to serve the same data at the same address.
 const FINAL: [&str; 3] = [ENDPOINT, TRUSTED_CAS, DATA_SOURCE];

@@ -153,7 +153,8 @@ pub(crate) fn up_to_date(situation: &Situation<'_>, decision: &Decision<'_>) -> 
     )
 }
 
-/// It may have written data that the lowest one cannot read, so it is remembered when its pods are gone (H-27).
+/// The highest version may have written data that the lowest one cannot read, so it is remembered when its pods are
+/// gone (H-27).
 pub(crate) fn highest_version(situation: &Situation<'_>, lowest: Option<&str>) -> Option<String> {
     let observed = situation.observed;
     let is_history = situation.is_rolled_out() || upgrade::starts_over(observed, &situation.desired);

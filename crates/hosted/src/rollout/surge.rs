@@ -13,8 +13,8 @@ use crate::observed::facts::{Object, PodFact, StatefulSetFact};
 use crate::observed::quota::Shortage;
 use crate::resources::template::{DATA_SOURCE, ENDPOINT, Template};
 
-/// Annotation of the StatefulSet: this rollout surges although the spec does not ask for it, so that a template that
-/// cannot start costs no API.
+/// Annotation of the control plane's StatefulSet: `true` if this rollout surges although the spec does not ask for it,
+/// so that a template that cannot start costs no API.
 const CHECK: &str = "k0smotron.io/template-checked-by-surge";
 
 /// Whether the only replica waits for a second pod before it restarts.
@@ -28,7 +28,7 @@ pub fn checks(observed: &Observed) -> bool {
     observed.control_plane.as_ref().is_some_and(|set| set.annotation(CHECK).is_some())
 }
 
-/// Whether it loses that with this template.
+/// Whether the StatefulSet loses [`CHECK`] with this template.
 pub fn check_ends(observed: &Observed, template: Option<&Template>) -> bool {
     checks(observed) && template.is_some_and(|it| !it.annotations.contains_key(CHECK))
 }

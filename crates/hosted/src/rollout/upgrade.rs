@@ -49,7 +49,7 @@ pub fn blocked(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     blocker(observed, desired).map(|(_, message)| message)
 }
 
-/// The same as a value of `status.upgradeBlockedBy`.
+/// What blocks the upgrade, as a value of `status.upgradeBlockedBy`.
 pub(crate) fn blocked_by(observed: &Observed, desired: &Desired<'_>) -> Option<String> {
     blocker(observed, desired).map(|(cause, _)| cause.to_owned())
 }
@@ -149,7 +149,7 @@ pub fn blocked_etcd(observed: &Observed, desired: &Desired<'_>) -> Option<String
     ))
 }
 
-/// Why the wanted etcd would exit on its arguments (H-165).
+/// Why the desired etcd would exit on its arguments (H-165).
 fn removed_flags(desired: &Desired<'_>) -> Option<String> {
     minor(&desired.etcd_image).filter(|it| desired.runs_etcd() && matches!(it, (3, 7..)))?;
     let flags = desired.spec.etcd()?.args.iter().filter(|word| word.starts_with('-'));
@@ -204,7 +204,7 @@ pub fn with_way_back(observed: &Observed, mut template: Template) -> Template {
     template
 }
 
-/// The version of a running image of etcd, if the wanted one has the same digest and claims another version.
+/// The version of a running image of etcd, if the desired one has the same digest and claims another version.
 fn other_etcd_version<'a>(running: &'a str, desired: &'a str) -> Option<&'a str> {
     let [running, desired] = [running, desired].map(Image::of);
     let version = |image: &Image<'a>| image.tag?.trim_start_matches('v').split('-').next();

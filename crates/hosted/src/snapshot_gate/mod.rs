@@ -158,8 +158,8 @@ pub fn lacking_at_deletion(observed: &Observed) -> Option<Wait> {
     gate(observed).lacking_at_deletion().filter(|_| deletes_unsaved_data(observed))
 }
 
-/// The same, if it can still be taken. In the foreground, an admission policy keeps the StatefulSets and the CAs from
-/// garbage collection (H-161).
+/// The Snapshot that a deletion lacks, if it can still be taken. In the foreground, an admission policy keeps the
+/// StatefulSets and the CAs from garbage collection (H-161).
 pub fn deletion(observed: &Observed) -> Option<Wait> {
     let (gate, is_etcd) = (gate(observed), observed.spec.backup_source() == Ok(Database::Etcd));
     let set = if is_etcd { StatefulSetRole::Etcd } else { StatefulSetRole::ControlPlane }

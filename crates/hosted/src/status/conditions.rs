@@ -95,7 +95,8 @@ pub(crate) fn of_deleted(observed: &Observed, message: &str) -> Vec<Condition> {
     ]
 }
 
-/// The conditions about generated objects as they were last written. Some rules remember by them what they were waiting for.
+/// The conditions about generated objects as they were last written. Some operations remember by them what they were
+/// waiting for.
 pub(crate) fn last_observed(observed: &Observed) -> impl Iterator<Item = Condition> {
     let types = [
         functional::TYPE,
@@ -143,7 +144,7 @@ pub fn invalid_spec(observed: &Observed, errors: &[ValidationError]) -> Conditio
     Condition::new(reconciled::TYPE, false, reason_for(observed, errors), message)
 }
 
-/// An obstacle has a reason of its own, because it may go away without a change of the spec.
+/// A blocker has a reason of its own, because it may go away without a change of the spec.
 fn reason_for(observed: &Observed, errors: &[ValidationError]) -> Reason {
     let is_of_patch = |error: &ValidationError| {
         error.path.starts_with("spec.patches")

@@ -199,14 +199,14 @@ fn of_database(storage: Storage<'_>, names: &Names, data_name: &str) -> (String,
     (template.to_owned(), names.control_plane())
 }
 
-/// Those PVCs.
+/// The PVCs with the database.
 pub fn with_data(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
     let names = observed.names();
     let (template, set) = of_database(observed.storage(), &names, &data_name(&observed.spec, &names));
     claims_of(observed, &template, &set)
 }
 
-/// The name of the first one.
+/// The name of the first PVC with the database.
 pub fn first_with_data(desired: &Desired<'_>) -> String {
     let (template, set) = of_database(desired.storage, &desired.names, &desired.data_name);
     format!("{template}-{set}-0")

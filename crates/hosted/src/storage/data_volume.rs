@@ -14,7 +14,7 @@ use crate::resources::template::Template;
 const PVC: &str = "pvc";
 const EMPTY_DIR: &str = "emptyDir";
 
-/// Writes the type into the followed spec, so that all rules, and the record of the spec, have the real one.
+/// Writes the type into the followed spec, so that all operations, and the record of the spec, have the real one.
 pub fn fill_in(observed: &mut Observed) {
     let chosen = match observed.spec.own_persistence_type() {
         _ if !matches!(observed.spec.backend(), Backend::Sqlite | Backend::DataSource) => return,
@@ -98,7 +98,8 @@ fn matters(observed: &Observed) -> bool {
         && !database_in_pod::is_on_another_volume(observed)
 }
 
-/// The same in a StatefulSet of ours. One of the Go implementation gets no new template without consent anyway (T-7).
+/// Whether a database that matters is on an emptyDir in a StatefulSet of ours. A StatefulSet of the Go implementation
+/// gets no new template without consent anyway (T-7).
 fn is_guarded(observed: &Observed) -> bool {
     matters(observed) && !go_template::is_in_control_plane(observed)
 }
@@ -113,7 +114,8 @@ pub fn is_in_a_pod(observed: &Observed) -> bool {
     matters(observed) && observed.pods.iter().any(|pod| has_data(observed, pod))
 }
 
-/// Whether it has ended with its pod. The pod of a Cluster from a backup has been restored too, perhaps with its files.
+/// Whether the database on an emptyDir has ended with its pod. The pod of a Cluster from a backup has been restored
+/// too, perhaps with its files.
 pub fn is_lost(observed: &Observed) -> bool {
     let Some(served) = observed.metadata.served().filter(|_| is_guarded(observed)) else { return false };
     !is_in_a_pod(observed) && (served.uid == observed.metadata.uid || observed.pods.is_empty())

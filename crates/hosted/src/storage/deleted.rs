@@ -46,6 +46,7 @@ pub fn of(observed: &Observed) -> Option<Deleted<'_>> {
         Some(record) => record.members.iter().map(|it| (&*it.name, &*it.claim)).collect(),
         None => pods.iter().map(|pod| (&*pod.name, "")).collect(),
     };
+    // A lost PVC has no data, and neither has one that replaced the recorded PVC of a member.
     let claim_of = |(pod, uid): (&str, &str)| {
         claims::with_data(observed)
             .find(|it| it.name.ends_with(pod) && (uid.is_empty() || it.uid == uid) && it.fact.phase != "Lost")
@@ -54,9 +55,11 @@ pub fn of(observed: &Observed) -> Option<Deleted<'_>> {
         voters.iter().copied().filter_map(claim_of).partition(|claim| claim.deleting);
     let end = set.as_ref().map_or(i32::MAX, |set| set.fact.replicas);
     let in_use = deleted.into_iter().filter_map(|claim| {
+        // A pod that is ending, or that its StatefulSet is about to remove, cannot keep the PVC any more.
         let pod = pods
             .iter()
             .find(|pod| claim.name.ends_with(&pod.name) && !pod.deleting && pod.ordinal() < Some(end))?;
+        // A PVC on which no database has ever run is no loss, and must not hold up a restart.
         let has_data =
             observed.has_served() && observed.metadata.has_labelled(claim) && !script::found_no_data(pod);
         (has_data || pod.fact.ready_since.or(pod.fact.unready_since).is_some()).then_some((claim, pod))
@@ -70,6 +73,7 @@ impl Deleted<'_> {
     pub fn message(&self) -> String {
         let names = self.in_use.iter().map(|(claim, _)| &*claim.name).collect::<Vec<_>>().join(", ");
         if !self.are_needed {
+            // Replacing a member while another is down could cost the quorum, so the message offers no command then.
             let is_down = |pod: &&Object<PodFact>| {
                 pod.fact.ready_since.is_none() && !ends_with(self.observed, &pod.name)
             };
@@ -98,7 +102,7 @@ impl Deleted<'_> {
         )
     }
 
-    /// The command that gives up their data.
+    /// The command that gives up the data on the deleted PVCs.
     pub fn command(&self) -> String {
         let pods: Vec<_> = self.in_use.iter().map(|(_, pod)| &*pod.name).collect();
         format!("kubectl delete pod -n {} {}", self.observed.metadata.namespace, pods.join(" "))

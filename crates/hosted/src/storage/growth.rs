@@ -2,7 +2,7 @@
 //!
 //! 1. PVCs whose volumes are too small ask for the new size, if the API server accepts that for all of them.
 //! 2. The storage provider grows the volumes, and the kubelet their file systems.
-//! 3. A pod whose file system does not grow while it runs restarts, by the rules of `rules/pods/rollout.rs`.
+//! 3. A pod whose file system does not grow while it runs restarts, by the rules of [`crate::rollout::restart`].
 //! 4. The StatefulSet is replaced by one that creates larger PVCs, see [`super::replacement`].
 //!
 //! The step follows from the PVCs and the StatefulSet alone, so a manager that has restarted goes on where it was.
@@ -26,7 +26,6 @@ const KUBELET_TIMEOUT: SignedDuration = SignedDuration::from_mins(3);
 
 /// The volumes of a StatefulSet, while they or its claim template do not have the size in the spec.
 pub struct Growth<'a> {
-    /// The size.
     pub size: Size<'a>,
     /// The PVCs whose volumes are smaller.
     small: Vec<&'a Object<PvcFact>>,
@@ -88,7 +87,6 @@ pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Vec<Growth<'a>> 
 }
 
 impl<'a> Growth<'a> {
-    /// The StatefulSet.
     pub fn set(&self) -> &'a Object<StatefulSetFact> {
         self.size.set
     }
@@ -107,7 +105,7 @@ impl<'a> Growth<'a> {
         json!({"spec": {"resources": {"requests": {"storage": self.size.desired}}}})
     }
 
-    /// What it waits for.
+    /// What the growth waits for.
     pub fn stage(&self) -> Stage {
         self.slowest().map_or(Stage::ReplacingStatefulSet, |claim| self.stage_of(claim))
     }
@@ -141,7 +139,7 @@ impl<'a> Growth<'a> {
         self.small.iter().filter_map(restart).collect()
     }
 
-    /// What it waits for, in words.
+    /// What the growth waits for, in words.
     pub fn message(&self) -> String {
         let size = &self.size.desired;
         let Some(claim) = self.slowest() else {

@@ -29,7 +29,7 @@ pub enum Replace {
     Record,
     /// Write the digest of the record to the status.
     Confirm,
-    /// Delete it, but not its pods.
+    /// Delete the StatefulSet, but not its pods.
     Delete,
 }
 

@@ -16,7 +16,8 @@ use crate::observed::Observed;
 use crate::observed::facts::{Object, PvcFact, StatefulSetFact};
 use crate::observed::labels::CLUSTER_UID;
 
-/// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
+/// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay, as an
+/// RFC 3339 time.
 pub const KEPT_SINCE: &str = "k0smotron.io/volumes-kept-since";
 /// How long the StatefulSet controller may take to observe the corrected policy. If it does not run, the deletion
 /// goes on without it, and it reads the new policy when it starts.
@@ -41,16 +42,19 @@ pub fn keep(observed: &Observed, set: &Object<StatefulSetFact>, delete_claims: b
     }
     let owns = owned(observed, &set.uid).next().is_some();
     let since = set.annotation(KEPT_SINCE).and_then(|text| text.parse::<Timestamp>().ok());
+    // The policy is corrected before the PVCs are disowned, or the StatefulSet controller would make the StatefulSet
+    // their owner again, and garbage collection would delete them with it.
     let Some(since) = since.filter(|_| !set.fact.deletes_claims) else {
         let wrong = set.fact.deletes_claims || owns;
         return wrong.then(|| Keep::Retain(set.name.clone(), set.uid.clone()));
     };
+    // For the same reason, the PVCs are disowned only after the controller has seen the corrected policy.
     let until =
         since.checked_add(CONTROLLER_TIMEOUT).ok().filter(|until| *until > observed.now && !set.fact.current);
     until.map(Keep::Wait).or_else(|| owns.then(|| Keep::Disown(set.uid.clone())))
 }
 
-/// The writes for such a step.
+/// The writes for a [`Keep`] step.
 pub fn effects<Action>(observed: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
     let namespace = &observed.metadata.namespace;
     match keep {
@@ -98,7 +102,7 @@ pub(crate) fn any_stays(observed: &Observed) -> bool {
 
 /// PVCs that must be deleted one by one. Garbage collection deletes those that a StatefulSet still owns.
 pub fn without_owner(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
-    // A deletion in the foreground removes the StatefulSets before such a one gets its label.
+    // A deletion in the foreground removes the StatefulSets before a PVC that never had a volume gets its label.
     let unused = observed.claims.iter().filter(|it| {
         claims::is_unused(it) && !it.fact.is_prefilled && !it.deleting && !it.labels.contains_key(CLUSTER_UID)
     });
@@ -124,6 +128,7 @@ fn is_deleted(observed: &Observed, claim: &Object<PvcFact>) -> bool {
         Some((stem, _)) => {
             stem.ends_with(&format!("-{}", names.control_plane())) && observed.spec.auto_delete_claims()
         }
+        // A PVC that no StatefulSet can have created is never deleted.
         None => false,
     }
 }

@@ -20,7 +20,7 @@ const LOG: u64 = 448 << 20;
 const DEFAULT_QUOTA: u64 = 2 << 30;
 /// Room beside sqlite, for its journal and for the binaries that k0s unpacks.
 const BESIDE_SQLITE: u64 = 576 << 20;
-/// Room for the log of an etcd that derives its quota, as in `objects/etcd_quota.rs`.
+/// Room for the log of an etcd that derives its quota, as in `resources/etcd_quota.rs`.
 const FITTED_LOG: u64 = 256 << 20;
 /// The bytes per second with which a database that grows by itself cannot fill up between two measurements.
 const FASTEST_GROWTH: u64 = 4 << 20;

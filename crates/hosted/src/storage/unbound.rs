@@ -19,12 +19,12 @@ pub struct Outdated<'a> {
     pub claims: Vec<&'a Object<PvcFact>>,
 }
 
-/// That for the first StatefulSet which needs it.
+/// What is outdated in the first StatefulSet that has any such thing.
 pub fn next<'a>(observed: &'a Observed, desired: &Desired<'_>) -> Option<Outdated<'a>> {
     StatefulSetRole::BOTH.into_iter().find_map(|which| of(observed, desired, which))
 }
 
-/// That for this StatefulSet, if anything is outdated and all of it can go.
+/// What is outdated in this StatefulSet, if all of it can go.
 pub fn of<'a>(observed: &'a Observed, desired: &Desired<'_>, which: StatefulSetRole) -> Option<Outdated<'a>> {
     if observed.has_served()
         || observed.metadata.go.is_some()

@@ -28,14 +28,14 @@ use crate::resources::{control_plane, etcd, nats};
 
 /// Where a claim template has its size.
 pub(crate) const SIZE: &str = "/spec/resources/requests/storage";
-/// Annotation of a StatefulSet, and of the PVC of a restore: its claim templates before admission has changed them (H-175).
+/// Annotation of a StatefulSet, and of the PVC of a restore: its claim templates as a JSON array, before admission has
+/// changed them (H-175).
 pub const ASKED: &str = "k0smotron.io/claim-templates";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
 const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 
 /// The size that the spec sets for the volumes of a StatefulSet that exists.
 pub struct Size<'a> {
-    /// The StatefulSet.
     pub set: &'a Object<StatefulSetFact>,
     /// The name of its claim template.
     pub template: String,
@@ -321,7 +321,7 @@ fn claim_labels(desired: &Desired<'_>, which: StatefulSetRole) -> BTreeMap<Strin
     labels
 }
 
-/// Those with which this one was created.
+/// The claim templates with which this StatefulSet was created, before admission changed them.
 pub fn asked_templates(set: &Object<StatefulSetFact>) -> Vec<Value> {
     let recorded = set.annotation(ASKED).and_then(|text| serde_json::from_str(text).ok());
     recorded.unwrap_or_else(|| set.fact.claim_templates())

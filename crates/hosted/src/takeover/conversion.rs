@@ -16,13 +16,13 @@ use crate::storage::volumes;
 /// Where the StatefulSet of the control plane stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Conversion {
-    /// It has our template, or gets it now.
+    /// The StatefulSet has our template, or gets it now.
     Done,
     /// Nothing has changed that reaches its pods.
     NotDue,
     /// Something has, but the conversion would do this harm, so it waits for `restart-at`.
     NeedsConsent(String),
-    /// All its pods stop first.
+    /// All pods of the StatefulSet stop first.
     Stopping,
 }
 
@@ -60,7 +60,7 @@ pub fn etcd_stays(observed: &Observed, desired: &Desired<'_>) -> bool {
     })
 }
 
-/// The same for the control plane. `endpoint` is the digest of its address.
+/// The conversion of the control plane's StatefulSet. `endpoint` is the digest of its address.
 pub fn of_control_plane(observed: &Observed, desired: &Desired<'_>, endpoint: &str) -> Conversion {
     let Some(set) = observed.control_plane.as_ref().filter(|set| go_template::is_in(set)) else {
         return Conversion::Done;

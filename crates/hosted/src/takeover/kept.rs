@@ -52,7 +52,7 @@ pub fn has_cron_job(observed: &Observed) -> bool {
     go_template::record(observed.etcd.as_ref()).is_some_and(|record| record.cron_job.is_some())
 }
 
-/// Whether that ends now. It knows nothing of restarts, and our client Service would select its pods.
+/// Whether Go's CronJob is to be deleted. It knows nothing of restarts, and our client Service would select its pods.
 pub fn cron_job_ends(observed: &Observed) -> bool {
     let settings = go_template::record(observed.etcd.as_ref()).and_then(|record| record.cron_job);
     let zone = observed.spec.etcd().and_then(|etcd| etcd.defrag_job.as_ref()?.time_zone.as_ref());

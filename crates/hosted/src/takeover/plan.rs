@@ -1,7 +1,7 @@
-//! The writes for clusters that the Go implementation has created; the rules are in `rules/from_go`.
+//! The writes for clusters that the Go implementation has created.
 //!
 //! Go's objects have the names of ours, but other content. With our configuration its pods would not find their data at
-//! their next start. So until a cluster is taken over, no other rule applies to it.
+//! their next start. So until a cluster is taken over, no other operation applies to it.
 
 use std::time::Duration;
 

@@ -32,12 +32,12 @@ pub fn unclaimed(observed: &Observed) -> impl Iterator<Item = &Object<StatefulSe
         .filter(move |set| !observed.deleting && belongs(set) && is_unclaimed(set))
 }
 
-/// Whether there are any.
+/// Whether this cluster is still to be taken over.
 pub fn is_due(observed: &Observed) -> bool {
     unclaimed(observed).next().is_some()
 }
 
-/// What their shape or state has against the take-over.
+/// What the shape or state of the unclaimed StatefulSets has against the take-over.
 pub fn blocker(observed: &Observed) -> Option<TakeOverBlocker> {
     let [control_plane, etcd] = own_sets(observed).map(|set| {
         let Object { name, fact, .. } = set?;

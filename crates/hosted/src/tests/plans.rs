@@ -48,7 +48,7 @@ fn with_an_address_everything_else_is_declared_in_the_order_of_requests() {
     assert!(matches!(plan.effects.last(), Some(Effect::Apply(object)) if object.name_any() == "kmc-one"));
 }
 
-/// This holds for `spec: {}`. Without any spec the API server sets the type of the Service to NodePort.
+/// The test uses `spec: {}`. Without any spec the API server sets the type of the Service to NodePort.
 #[test]
 fn an_empty_spec_is_an_etcd_cluster_behind_a_cluster_ip() {
     let plan =

@@ -69,7 +69,7 @@ pub fn later(mut observed: Observed, seconds: i64) -> Observed {
     observed
 }
 
-/// The same with a time to live, so that no safeguard keeps a pod with sqlite on an emptyDir.
+/// A settled cluster with a time to live, so that no safeguard keeps a pod with sqlite on an emptyDir.
 pub fn disposable(spec: &str) -> Observed {
     Observed { is_disposable: true, ..settled(spec) }
 }

@@ -85,7 +85,7 @@ pub fn named<F: Default>(observed: &Observed, name: &str, fact: F) -> Object<F> 
     }
 }
 
-/// Its Service has an address.
+/// Gives the cluster's Service an address.
 pub fn exposed(mut observed: Observed) -> Observed {
     let name = desired(&observed).service_name();
     let mut fact = ServiceFact { cluster_ips: vec!["10.96.0.10".to_owned()], ..ServiceFact::default() };
@@ -96,7 +96,7 @@ pub fn exposed(mut observed: Observed) -> Observed {
     observed
 }
 
-/// Its CAs and certificates exist and are valid for a year.
+/// Adds CAs and certificates that are valid for a year.
 pub fn with_keys(mut observed: Observed) -> Observed {
     let year = jiff::SignedDuration::from_hours(365 * 24);
     let validity = Some((observed.now, observed.now.checked_add(year).unwrap()));
@@ -259,7 +259,7 @@ pub fn reconciled(observed: Observed) -> Observed {
     after(observed, &next)
 }
 
-/// The same with another spec.
+/// The observation with another spec.
 pub fn changed(mut observed: Observed, spec: &str) -> Observed {
     observed.spec = with_spec(spec).spec;
     reconciled(observed)

@@ -14,10 +14,10 @@ use crate::hosting_cluster::root_owner::root_owner;
 use crate::observed::Observed;
 use crate::plan::{ClusterPlan, until};
 
-/// Annotation: a deletion does not wait for the hosting cluster.
+/// Annotation of a Cluster, by users: with `true`, a deletion does not wait for the hosting cluster.
 pub(crate) const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
 
-/// How long it waits otherwise.
+/// How long a deletion waits for a hosting cluster that cannot be used.
 const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(15);
 
 /// The plan of a deletion that deletes nothing in the hosting cluster, or waits for it.
@@ -27,6 +27,8 @@ pub fn leave_or_wait(observed: &Observed) -> Option<ClusterPlan> {
     }
     let annotations = &observed.metadata.annotations;
     let is_of_another = root_owner(observed).is_some() && observed.metadata.root_owner.is_none();
+    // The objects in the hosting cluster serve another Cluster, or the moved copy of this one. Deleting them would
+    // destroy a control plane that is in use.
     if is_of_another || annotations.contains_key(ANNOTATION_DELETE_FOR_MOVE) {
         return Some(delete(observed, &Deletion::Orphan));
     }
@@ -36,7 +38,7 @@ pub fn leave_or_wait(observed: &Observed) -> Option<ClusterPlan> {
         if was_lost && root_owner(observed).is_none() {
             return Some(abandon(observed, "the kubeconfig may be that of another cluster"));
         }
-        // It may answer, and yet refuse the deletions.
+        // The hosting cluster may answer, and yet refuse the deletions.
         return is_abandoned.then(|| abandon(observed, &format!("the annotation {ABANDON} is set")));
     };
     // The manager may have been away for most of the time since the deletion.

@@ -15,7 +15,7 @@ use crate::observed::facts::{Object, PvcFact};
 
 /// Namespaces are not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
-/// The same while nothing serves: OpenShift annotates a namespace only after its creation.
+/// The shorter time between reads while nothing serves: OpenShift annotates a namespace only after its creation.
 const RETRY_SOON: SignedDuration = SignedDuration::from_secs(10);
 
 const ENFORCED_LEVEL: &str = "pod-security.kubernetes.io/enforce";

@@ -23,7 +23,8 @@ use crate::resources::customise::{self, Customised};
 
 /// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
-/// The same if the cause often ends soon: a taken node port, a missing pull secret, or a webhook that does not answer.
+/// The shorter time until the next trial if the cause often ends soon: a taken node port, a missing pull secret, or a
+/// webhook that does not answer.
 const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 
 fn revision(observed: &Observed) -> Revision {

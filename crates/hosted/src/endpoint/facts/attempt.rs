@@ -10,7 +10,7 @@ use workload::Handshake;
 const RELOAD: SignedDuration = SignedDuration::from_secs(10);
 /// The longest pause while somebody else answers. A repair of the ingress controller cannot be watched.
 const LONGEST_PAUSE: SignedDuration = SignedDuration::from_mins(1);
-/// The same while nobody answers. That may never change, because the name is meant for workers and users.
+/// The longest pause while nobody answers. That may never change, because the name is meant for workers and users.
 const LONGEST_PAUSE_WITHOUT_ANSWER: SignedDuration = SignedDuration::from_hours(1);
 
 /// The last handshake through the routes of a cluster.
@@ -19,7 +19,6 @@ const LONGEST_PAUSE_WITHOUT_ANSWER: SignedDuration = SignedDuration::from_hours(
 pub struct Attempt {
     /// A digest of the settings of the routes.
     pub digest: String,
-    /// Its result.
     pub result: Handshake,
     /// The ingress controller may not have noticed these settings yet.
     pub early: bool,
@@ -32,7 +31,7 @@ pub struct Attempt {
 }
 
 impl Attempt {
-    /// The one that follows `last`, which had the same settings. Without that, the status tells whether they are new.
+    /// The attempt that follows `last`, which had the same settings. Without that, the status tells whether they are new.
     pub fn after(
         last: Option<&Self>,
         status: Option<&RoutingStatus>,
@@ -59,7 +58,7 @@ impl Attempt {
         Self { digest, result, early, again: pause.map(|pause| now + pause), since, replaces }
     }
 
-    /// The same for a cluster that waits for a handshake to pass.
+    /// Brings the next attempt forward to within [`LONGEST_PAUSE`], for a cluster that waits for a handshake to pass.
     #[must_use]
     pub fn awaited(self, now: Timestamp) -> Self {
         Self { again: self.again.map(|again| again.min(now + LONGEST_PAUSE)), ..self }

@@ -62,14 +62,14 @@ impl RouteBlocker {
 /// A port of the Service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Port {
-    /// That of the API server.
+    /// The port of the API server.
     Api,
-    /// That for the agents of konnectivity.
+    /// The port for the agents of konnectivity.
     Konnectivity,
 }
 
 impl Port {
-    /// Its name in the Service.
+    /// The name of the port in the Service.
     pub fn name(self) -> &'static str {
         match self {
             Self::Api => "api",
@@ -81,9 +81,8 @@ impl Port {
 /// A host name in a route.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Host {
-    /// Where it leads.
+    /// The port to which the host name leads.
     pub port: Port,
-    /// The name.
     pub name: String,
 }
 
@@ -91,19 +90,17 @@ pub struct Host {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RouteFact {
-    /// It is an Ingress, whose status says nothing about its rules.
+    /// The route is an Ingress, whose status says nothing about its rules.
     pub is_ingress: bool,
-    /// Its host names.
     pub hosts: Vec<Host>,
     /// A Gateway has accepted it and found its Service.
     pub accepted: bool,
-    /// That Gateway has seen its newest generation.
+    /// The Gateway that accepts the route has seen its newest generation.
     pub current: bool,
     /// The first Gateway that refuses it, and why.
     pub refusal: Option<String>,
 }
 
-/// Reads one of them.
 pub fn route(mut object: DynamicObject) -> anyhow::Result<RouteFact> {
     // The items of a list have no kind.
     if object.data["spec"].get("parentRefs").is_none() {

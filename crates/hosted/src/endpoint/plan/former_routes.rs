@@ -8,7 +8,7 @@ use crate::endpoint::routing;
 use crate::resources::routes::{Route, desired_routes};
 use crate::situation::Situation;
 
-/// Whether there are any.
+/// Whether there are former routes or host names.
 pub fn exist(situation: &Situation<'_>) -> bool {
     let observed = &situation.observed.routes;
     if observed.objects.is_empty() {
@@ -29,12 +29,12 @@ pub fn unused_since(situation: &Situation<'_>) -> Option<Timestamp> {
     unused.then(|| since.map_or(observed.now, |since| since.0))
 }
 
-/// When they are removed.
+/// When the former routes are removed.
 pub fn until(situation: &Situation<'_>) -> Option<Timestamp> {
     unused_since(situation)?.checked_add(FORMER_SERVICE).ok()
 }
 
-/// Whether that time has come.
+/// Whether the time to remove the former routes has come.
 pub fn are_due(situation: &Situation<'_>) -> bool {
     until(situation).is_some_and(|until| until <= situation.observed.now)
 }

@@ -13,7 +13,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::TIMEOUT;
 
-/// It is closed when this value is dropped.
+/// The forwarded port is closed when this value is dropped.
 pub(crate) struct Forward {
     pub address: SocketAddr,
     _task: AbortOnDropHandle<()>,

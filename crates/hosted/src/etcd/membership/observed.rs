@@ -14,7 +14,6 @@ use crate::rollout::window;
 use crate::storage::claims::{claims_of, is_blank, is_stranger, is_unused};
 
 impl Membership {
-    /// Derives it from an observation.
     pub fn of(observed: &Observed, desired: &Desired<'_>) -> Self {
         let set = desired.names.etcd();
         let revision = observed.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
@@ -88,7 +87,7 @@ impl Membership {
     }
 }
 
-/// The same as the status knows it.
+/// Since when fewer members have been desired, according to the status.
 fn shrinking_since(observed: &Observed) -> Option<Timestamp> {
     Some(observed.status.etcd.as_ref()?.shrinking_since.as_ref()?.0)
 }

@@ -8,7 +8,7 @@ use crate::observed::members_record::{MOST_RECORDED, MembersRecord, NO_CLAIM, Ph
 use crate::observed::names::ordinal;
 
 impl Membership {
-    /// That record, unless a quorum may still form in time and list the members itself.
+    /// The presumed record, unless a quorum may still form in time and list the members itself.
     pub(crate) fn presumed_record(&self) -> Option<MembersRecord> {
         // A member that is still reading its log does not list itself yet.
         let (_, view) = self.views.iter().find(|(pod, view)| view.iter().any(|it| it.name == **pod))?;

@@ -108,6 +108,8 @@ impl Membership {
         if record.phase == Phase::Bootstrapping {
             return MemberStep::Record(self.new_record(live, Some(record), None));
         }
+        // This comes before the record is corrected, which would turn the PVCs of vanished members into leftovers and
+        // delete them.
         if let Some(step) = self.vanished(record, live) {
             return step;
         }
@@ -138,6 +140,7 @@ impl Membership {
     /// What a step needs a permit for.
     pub(crate) fn disruption(&self, step: &MemberStep) -> Option<Disruption> {
         match step {
+            // Removing a member that has its data costs a copy of the database, so it needs the stricter permit.
             MemberStep::Remove(member, _) | MemberStep::MoveLeader(member)
                 if self.has_durable_data(&member.name) =>
             {
@@ -151,6 +154,7 @@ impl Membership {
     }
 
     fn without_record(&self) -> MemberStep {
+        // Only without any PVC is a new etcd cluster safe. Beside existing data, its members would start empty.
         if self.claims.is_empty() && !self.is_kept {
             return MemberStep::Record(MembersRecord::of_new_cluster(&self.set, self.desired));
         }
@@ -172,6 +176,7 @@ impl Membership {
         if vanished.len() <= 1 && record.cluster == live.cluster {
             return None;
         }
+        // A PVC that was replaced or is being deleted has no data to protect, so deleting the PVCs lets the step go on.
         let theirs = self.claims.iter().filter(|claim| {
             let known = vanished.iter().find(|known| known.name == claim.pod);
             known.is_some_and(|known| known.claim.is_empty() || known.claim == claim.uid)
@@ -240,12 +245,14 @@ impl Membership {
         if healthy < quorum(voters.len()) {
             return quorum_lost(healthy, voters.len());
         }
+        // etcd admits one learner at a time, so one that never catches up would block every other change.
         if joining.since.checked_add(CATCH_UP).is_ok_and(|until| until <= self.now) {
             return MemberStep::Remove(learner.clone(), Departure::TooSlow);
         }
         if self.may_shrink && ordinal(name).is_some_and(|ordinal| ordinal >= self.desired) {
             return MemberStep::Remove(learner.clone(), Departure::ScaleDown);
         }
+        // The learner's PVC has changed, so it no longer has the log that the leader has sent to it.
         if !joining.claim.is_empty() && present.as_ref() != Some(&joining.claim) {
             return MemberStep::Remove(learner.clone(), Departure::DataLost);
         }
@@ -269,7 +276,7 @@ impl Membership {
         }
     }
 
-    /// Rule 6: first pods without a member, then their PVCs.
+    /// Rule 6 of [`Self::next`]: first pods without a member, then their PVCs.
     fn leftovers(&self, record: &MembersRecord) -> Option<MemberStep> {
         let needed = record.pods();
         if self.replicas.is_some_and(|replicas| replicas != needed) {
@@ -291,13 +298,14 @@ impl Membership {
         })
     }
 
-    /// Rule 7. Members that do not work are removed first, because nothing else can be done while they are missing; among
-    /// them, those without data need no permit. Then pods without a member join again, one at a time, unless there are
-    /// enough members. A member that works and that a user wants to be replaced comes last.
+    /// Rule 7 of [`Self::next`]. Members that do not work are removed first, because nothing else can be done while
+    /// they are missing; among them, those without data need no permit. Then pods without a member join again, one at a
+    /// time, unless there are enough members. A member that works and that a user wants to be replaced comes last.
     fn replacement(&self, voters: &[&Member], lost: &[&Member], healthy: usize) -> Option<MemberStep> {
         let (working, down): (Vec<&Member>, Vec<&Member>) =
             lost.iter().copied().partition(|member| self.ready(&member.name));
         if let Some(member) = down.iter().min_by_key(|member| self.has_durable_data(&member.name)) {
+            // A removal needs a quorum, and the only member has no other from which a successor could get the data.
             if voters.len() == 1 || healthy < quorum(voters.len()) {
                 return Some(quorum_lost(healthy, voters.len()));
             }
@@ -316,6 +324,7 @@ impl Membership {
         }
         // Too few members grow first, and a single one that is meant to stay alone has none to get its data from.
         let member = *working.first().filter(|_| voters.len() > 2)?;
+        // The member to replace is healthy, so the others must be a quorum without it.
         if healthy - 1 < quorum(voters.len()) {
             return Some(MemberStep::Wait(format!(
                 "{} of {} members are healthy, too few to replace {}",
@@ -333,7 +342,7 @@ impl Membership {
         })
     }
 
-    /// Rules 8 and 9.
+    /// Rules 8 and 9 of [`Self::next`].
     fn resize(&self, record: &MembersRecord, voters: &[&Member], healthy: usize) -> MemberStep {
         let size = i32::try_from(voters.len()).unwrap_or(i32::MAX);
         if size < self.desired {
@@ -362,6 +371,8 @@ impl Membership {
                 voters.iter().max_by_key(|member| (never_started(&member.name), ordinal(&member.name)));
             let Some(last) = last else { return MemberStep::Nothing };
             let left = voters.len() - 1;
+            // The healthy members that remain must be a quorum of the smaller etcd. Removing an unhealthy member costs
+            // no vote, and needs only the present quorum.
             let enough =
                 if self.ready(&last.name) { healthy > quorum(left) } else { healthy >= quorum(voters.len()) };
             if !enough {

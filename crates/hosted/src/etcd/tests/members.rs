@@ -94,7 +94,7 @@ fn etcd_shrinks_although_an_initial_member_never_got_a_node() {
     assert_eq!(effects(&shrinks), [r#"Remove("a2")"#]);
 }
 
-/// It does so also if the member was replaced before.
+/// The command works also if the member was replaced before.
 #[test]
 fn the_command_in_the_condition_replaces_the_member_that_is_not_ready() {
     let observed = without_a_node_for_the_third();

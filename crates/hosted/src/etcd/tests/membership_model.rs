@@ -1,5 +1,5 @@
 //! A small model of etcd with its pods and volumes, in which random things happen while the steps of
-//! [`crate::cluster::rules::etcd::membership`] are done: no step leaves fewer healthy members than a quorum, no second cluster is
+//! [`crate::etcd::membership`] are done: no step leaves fewer healthy members than a quorum, no second cluster is
 //! created, and once nothing happens any more, etcd gets its desired size (H-30, H-31).
 
 use std::collections::BTreeSet;
@@ -23,9 +23,9 @@ enum Incident {
     None,
     /// The pod with this ordinal stops running, as when its node dies.
     Down(i32),
-    /// The same, and its Node is deleted, so that its volume counts as lost although it still has the data.
+    /// The pod stops running and its Node is deleted, so that its volume counts as lost although it still has the data.
     NodeLeaves(i32),
-    /// It runs again, on its former node.
+    /// The pod runs again, on its former node.
     Up(i32),
     /// The pod with this ordinal and its volume are deleted.
     LoseVolume(i32),

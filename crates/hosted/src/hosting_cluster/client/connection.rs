@@ -37,10 +37,10 @@ pub(crate) enum State {
     Ready(Arc<Hosted>),
 }
 
-/// It ends when this value is dropped.
+/// The connection ends when this value is dropped.
 pub(crate) struct Connection {
     pub access: HostingAccess,
-    /// For its reconciles, so that a slow hosting cluster delays no other.
+    /// Permits for the reconciles of the clusters hosted there, so that a slow hosting cluster delays no other.
     pub permits: Arc<Semaphore>,
     shared: Arc<Shared>,
     _task: AbortOnDropHandle<Option<()>>,
@@ -81,7 +81,8 @@ impl Connection {
     }
 }
 
-/// While it exists, a cluster is reconciled when the state of the connection or one of its objects there changes.
+/// While a subscription exists, a cluster is reconciled when the state of the connection or one of its objects there
+/// changes.
 pub(crate) struct Subscription {
     pub connection: Arc<Connection>,
     cluster: Key,

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use super::{Object, PodProblem, main_container, take, time};
 
-/// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PodFact {
@@ -18,25 +17,25 @@ pub struct PodFact {
     pub ready_since: Option<Timestamp>,
     /// Since when it has not been Ready any more; `None` if it is Ready or never was.
     pub unready_since: Option<Timestamp>,
-    /// Its node, once it has one.
+    /// The pod's node, once it has one.
     pub node: Option<String>,
     /// When the kubelet there began to start it.
     pub started: Option<Timestamp>,
-    /// It mounts a PVC.
+    /// The pod mounts a PVC.
     pub has_claim: bool,
-    /// Its address.
     pub ip: Option<String>,
-    /// While it is being deleted: its node, and when it should be gone.
+    /// While the pod is being deleted: its node, and when it should be gone.
     pub ending: Option<(String, Timestamp)>,
     /// Image of k0s or etcd, as the manager has written it.
     pub image: String,
     /// Since when that container has been running.
     pub running_since: Option<Timestamp>,
-    /// Why it does not run, as the scheduler or the kubelet reports it.
+    /// Why the pod does not run, as the scheduler or the kubelet reports it.
     pub problem: Option<PodProblem>,
-    /// How that container has failed before, if the pod is not Ready. Unlike `problem`, it stays during the next attempt.
+    /// How the container of k0s or etcd has failed before, if the pod is not Ready. Unlike `problem`, it stays during
+    /// the next attempt.
     pub last_failure: Option<PodProblem>,
-    /// When its last attempt that has ended began.
+    /// When the container's last attempt that has ended began.
     pub last_attempt: Option<Timestamp>,
     /// Velero is still copying files into its volumes.
     pub restoring: bool,
@@ -75,7 +74,7 @@ impl PodFact {
         self.node.is_none() && self.problem.is_some()
     }
 
-    /// Whether that is so, and the scheduler's message has this reason for some node.
+    /// Whether the pod is unschedulable, and the scheduler's message has this reason for some node.
     pub(crate) fn is_unschedulable_for(&self, reason: &str) -> bool {
         self.node.is_none() && self.problem.as_ref().is_some_and(|problem| problem.text.contains(reason))
     }
@@ -107,7 +106,6 @@ impl PodFact {
 
 const ONE_SECOND: SignedDuration = SignedDuration::from_secs(1);
 
-/// Reads a pod.
 pub fn pod(mut object: DynamicObject) -> anyhow::Result<PodFact> {
     // Pod templates are JSON, and these two questions are asked of them too.
     let (main, config) = (main_container(&object.data["spec"]), config_secret(&object.data["spec"]));

@@ -23,7 +23,7 @@ pub struct KeyWorld {
     pub ring: Option<Keyring>,
     /// The keys that the database needs.
     pub needed: BTreeSet<String>,
-    /// The same for each Snapshot, from its beginning, and what it has sealed at its end.
+    /// The keys that each Snapshot needs, from its beginning, and what it has sealed at its end.
     copies: BTreeMap<String, BTreeSet<String>>,
     sealed: BTreeMap<String, Option<Keyring>>,
 }

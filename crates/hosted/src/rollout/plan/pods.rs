@@ -102,7 +102,7 @@ impl Situation<'_> {
         if cannot_wait { Urgency::Urgent } else { Urgency::Routine }
     }
 
-    /// Whether it is about to restart or not back yet.
+    /// Whether the first control plane pod is about to restart or not back yet.
     fn first_pod_restarts(&self) -> bool {
         let first: Vec<_> = self.observed.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
         !self.control_plane_applied()

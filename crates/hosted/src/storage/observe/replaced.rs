@@ -6,7 +6,7 @@ use crate::observed::facts::{Object, StatefulSetFact};
 use crate::storage::replacement;
 
 impl Reader<'_> {
-    /// Puts its record in the place of a StatefulSet that has been deleted and not been created again.
+    /// Substitutes the record for a StatefulSet that has been deleted and not been created again.
     pub(crate) async fn read_replaced_sets(&self, observed: &mut Observed) -> anyhow::Result<()> {
         if observed.control_plane.is_none() {
             observed.control_plane = self.recorded_set(observed, &observed.names().control_plane()).await?;
