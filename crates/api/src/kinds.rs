@@ -52,7 +52,7 @@ impl Version {
     /// All versions. Each kind is served in each of them.
     pub const ALL: [Self; 2] = [Self::V1Beta2, Self::V1Beta1];
 
-    /// Its name in `apiVersion`.
+    /// The version's name in `apiVersion`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::V1Beta1 => "v1beta1",
@@ -96,19 +96,19 @@ pub struct Kind {
     pub description: &'static str,
     /// The components file that contains it.
     pub component: Component,
-    /// Whether it has to fulfil the contract of Cluster API; the `k0smotron.io` kinds do not.
+    /// Whether the kind has to fulfil the contract of Cluster API; the `k0smotron.io` kinds do not.
     pub contract: bool,
-    /// Whether it has a `status` subresource.
+    /// Whether the kind has a `status` subresource.
     pub status: bool,
-    /// Whether it has a `scale` subresource.
+    /// Whether the kind has a `scale` subresource.
     pub scale: bool,
-    /// Whether it is a template. Validation rules that compare with the former object do not apply to templates.
+    /// Whether the kind is a template. Validation rules that compare with the former object do not apply to templates.
     pub template: bool,
     /// Whether `clusterctl move` takes its objects along although they belong to no Cluster.
     pub always_moved: bool,
     /// Validation rules about the whole object: rule and message.
     pub rules: &'static [(&'static str, &'static str)],
-    /// Its schemas and columns.
+    /// The kind's schemas and columns.
     pub hub: Hub,
     /// What is different in v1beta1.
     pub(crate) former: Former,

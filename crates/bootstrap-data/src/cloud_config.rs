@@ -30,7 +30,6 @@ pub enum RenderError {
     Path {
         /// The place of the file in the list.
         index: usize,
-        /// The path.
         path: String,
     },
     /// A command contains a NUL character.
@@ -54,7 +53,6 @@ pub enum RenderError {
     NoText {
         /// The place of the file in the list.
         index: usize,
-        /// Its path.
         path: String,
     },
     /// The user data of the user cannot be used.

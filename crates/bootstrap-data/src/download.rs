@@ -7,7 +7,6 @@ use crate::{Argv, Command, posix, quote_expanding, quote_posix};
 /// A download to a host.
 #[derive(Clone, Copy, Debug)]
 pub struct Downloader<'a> {
-    /// What is downloaded.
     pub download: &'a Download,
     /// The directory of the binary, which may not exist yet.
     pub dir: &'a str,
@@ -25,7 +24,7 @@ impl Downloader<'_> {
         commands
     }
 
-    /// The same as one command of a bootstrap script, which may run again. By then k0s may run, so that its binary
+    /// The download as one command of a bootstrap script, which may run again. By then k0s may run, so that its binary
     /// cannot be written, or it may have been updated. The mark of another bootstrap does not count.
     pub fn once(self) -> Option<Command> {
         let commands: Vec<_> = transfer(self.download, self.expand).iter().map(Command::to_posix).collect();

@@ -19,7 +19,8 @@ const INSTANCE_DATA: [&str; 10] = [
     "merged_cfg",
 ];
 
-/// Its other names. Stored configs for Ignition may contain them, so they are not refused there.
+/// The other names in cloud-init's instance data. Stored configs for Ignition may contain them, so they are not refused
+/// there.
 const MORE_INSTANCE_DATA: [&str; 15] = [
     "cloud_id",
     "distro",
@@ -38,7 +39,7 @@ const MORE_INSTANCE_DATA: [&str; 15] = [
     "variant",
 ];
 
-/// It keeps a tag from trimming what is beside it.
+/// An empty expression, which keeps a tag from trimming the text beside it.
 const NOTHING: &str = "{{\"\"}}";
 const RAW: &str = "{% raw %}";
 const END_RAW: &str = "{% endraw %}";

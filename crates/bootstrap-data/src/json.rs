@@ -76,7 +76,6 @@ struct JsonArgv {
     words: Vec<String>,
 }
 
-/// The JSON text.
 pub fn to_json(setup: &NodeSetup) -> SecretBytes {
     let NodeSetup { files, commands, custom, install } = setup;
     let setup = Setup {

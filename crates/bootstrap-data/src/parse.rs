@@ -21,16 +21,16 @@ const LARGEST: u64 = 100 << 20;
 /// Why a text cannot be read. The message never contains a part of it, because it is full of secrets.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ParseError {
-    /// It is not text.
+    /// The data is not text.
     #[error("the bootstrap data is not UTF-8 text")]
     NoText,
-    /// It is not cloud-config.
+    /// The data is not cloud-config.
     #[error("the bootstrap data is not cloud-config: {0}")]
     Yaml(String),
     /// A field is invalid.
     #[error("{path}: {why}")]
     Field {
-        /// Its path, such as `write_files[2].encoding`.
+        /// The field's path, such as `write_files[2].encoding`.
         path: String,
         /// What is wrong, and the remedy.
         why: String,
@@ -40,7 +40,7 @@ pub enum ParseError {
     Part {
         /// The number of the part, from 1.
         index: usize,
-        /// Its first line, which tells the type.
+        /// The part's first line, which tells the type.
         kind: String,
     },
     /// The JSON cannot be read.
@@ -120,7 +120,7 @@ fn file(index: usize, entry: WriteFile) -> Result<File, ParseError> {
     Ok(File { path, content, permissions, owner, append, rendering: Rendering::Auto })
 }
 
-/// The same as for cloud-init: a text is an octal number, and a number is the mode itself.
+/// Reads a file mode as cloud-init does: a text is an octal number, and a number is the mode itself.
 fn mode(value: Option<Value>) -> Result<Permissions, String> {
     let text = match value {
         None | Some(Value::Null) => return Ok(Permissions::default()),

@@ -78,8 +78,8 @@ pub(crate) fn text(command: &Command) -> String {
     }
 }
 
-/// The same, but it fails if any program of a pipe fails. A pipe itself has the exit code of its last program, and not
-/// every shell has the option `pipefail`. This only works if the programs exchange text.
+/// Like `text`, but it fails if any program of a pipe fails. A pipe itself has the exit code of its last program, and
+/// not every shell has the option `pipefail`. This only works if the programs exchange text.
 pub(crate) fn unpiped(command: &Command) -> String {
     let Command::Pipe(stages) = command else { return text(command) };
     let mut input = "";

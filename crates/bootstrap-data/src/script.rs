@@ -46,7 +46,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// Its name in the script and in messages.
+    /// The phase's name in the script and in messages.
     pub fn name(self) -> &'static str {
         match self {
             Self::Pre => "pre",
@@ -83,9 +83,7 @@ impl Phase {
 /// A command with its phase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The phase.
     pub phase: Phase,
-    /// The command.
     pub command: Command,
 }
 

@@ -62,7 +62,6 @@ impl Permissions {
     /// Only the owner may run the file.
     pub const PRIVATE_PROGRAM: Self = Self(0o700);
 
-    /// The bits.
     pub fn bits(self) -> u16 {
         self.0
     }

@@ -18,7 +18,7 @@ pub(crate) use merged::Merged;
 const BOUNDARY: &str = "==k0smotron-bootstrap-part==";
 /// Tells cloud-init how to merge a part into the former one: lists are appended, and objects are merged.
 const MERGE_TYPE: &str = "list(append)+dict(recurse_list)+str()";
-/// The same for our part when it is the last one.
+/// Tells cloud-init how to merge our part when it is the last one.
 pub(crate) const OURS_FIRST: &str = "list(prepend)+dict(recurse_list)+str()";
 
 pub(crate) enum UserText {

@@ -262,8 +262,8 @@ fn c33_tags_in_the_k0s_configuration_have_no_escaped_quotes() {
     assert_eq!(bootstrap_data::tags_in_json(json), json.replace(r#"\"c\""#, "'c'"));
 }
 
-/// It reads and writes the document with go-yaml 3, which puts the blocks of files in column 8 and those of commands in
-/// column 6, and gives a block that begins with white space a wrong indentation indicator.
+/// The KubeVirt provider reads and writes the document with go-yaml 3, which puts the blocks of files in column 8 and
+/// those of commands in column 6, and gives a block that begins with white space a wrong indentation indicator.
 #[test]
 fn the_data_means_the_same_after_the_kubevirt_provider_has_added_its_user() {
     let file = |text: &str| File::new("/a", Permissions::PUBLIC, text.to_owned());

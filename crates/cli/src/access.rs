@@ -89,7 +89,7 @@ pub fn in_namespace(kubeconfig: &Kubeconfig, namespace: Option<&str>) -> Result<
     Ok(serde_saphyr::to_string_with_options(&file, on_one_line)?)
 }
 
-/// The same cluster at another address. The certificate of the server must still have the usual name.
+/// The kubeconfig with another address for its cluster. The certificate of the server must still have the usual name.
 pub fn at(kubeconfig: &Kubeconfig, address: &str) -> Result<Kubeconfig> {
     let usual: http::Uri = kubeconfig.server.parse().context("the server in the kubeconfig is no URL")?;
     let host = usual.host().unwrap_or_default().trim_matches(['[', ']']).to_owned();

@@ -38,7 +38,7 @@ pub struct ClusterSpec {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Topology {
-    /// The wanted Kubernetes version of the whole cluster.
+    /// The desired Kubernetes version of the whole cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -133,7 +133,6 @@ pub struct ClusterStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct FailureDomain {
-    /// Its name.
     pub name: String,
     /// Whether Machines of the control plane may be placed there.
     pub control_plane: bool,

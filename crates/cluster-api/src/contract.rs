@@ -13,9 +13,9 @@ use crate::{ApiEndpoint, MachineAddress};
 /// A version of the contract between Cluster API and its providers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Contract {
-    /// That of Cluster API up to 1.10, which later releases still accept.
+    /// The contract of Cluster API up to 1.10, which later releases still accept.
     V1Beta1,
-    /// That of Cluster API since 1.11.
+    /// The contract of Cluster API since 1.11.
     #[default]
     V1Beta2,
 }
@@ -56,14 +56,13 @@ impl Contract {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct InfrastructureCluster {
-    /// Its endpoint, if it has one.
+    /// The infrastructure cluster's endpoint, if it has one.
     pub endpoint: Option<ApiEndpoint>,
     /// An upgrade of the provider can change the contract without changing a cached object, so all are evaluated.
     provisioned_under: Vec<Contract>,
 }
 
 impl InfrastructureCluster {
-    /// Reads one.
     pub fn of(body: &Value) -> Self {
         let is_provisioned = |contract: &Contract| {
             contract.provisioned_field().split('.').fold(body, |outer, field| &outer[field]) == true

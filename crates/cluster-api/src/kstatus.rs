@@ -4,7 +4,7 @@ use crate::Reason;
 
 /// The object is on its way to what its spec asks for.
 pub const RECONCILING: &str = "Reconciling";
-/// It will not get there without a person.
+/// The condition of an object that will not reach its desired state without a person's help.
 pub const STALLED: &str = "Stalled";
 
 /// Of [`RECONCILING`].

@@ -140,7 +140,7 @@ pub struct MachineStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct MachineDeprecated {
-    /// Those of v1beta1.
+    /// The status fields of v1beta1.
     pub v1beta1: MachineDeprecatedV1Beta1,
 }
 
@@ -148,7 +148,7 @@ pub struct MachineDeprecated {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct MachineDeprecatedV1Beta1 {
-    /// Its conditions, which have other fields than those of v1beta2.
+    /// The v1beta1 conditions, which have other fields than those of v1beta2.
     pub conditions: Vec<serde_json::Value>,
 }
 
@@ -168,7 +168,6 @@ pub struct MachineInitialization {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct NodeReference {
-    /// Its name.
     pub name: String,
 }
 
@@ -188,7 +187,6 @@ pub struct MachineAddress {
     /// `Hostname`, `ExternalIP`, `InternalIP`, `ExternalDNS` or `InternalDNS`.
     #[serde(rename = "type")]
     pub type_: String,
-    /// The address.
     pub address: String,
 }
 
@@ -220,7 +218,6 @@ impl Machine {
         self.metadata.labels.as_ref().is_some_and(|labels| labels.contains_key(names::LABEL_CONTROL_PLANE))
     }
 
-    /// Its conditions.
     pub fn conditions(&self) -> &[Condition] {
         self.status.as_ref().map_or(&[], |status| &status.conditions)
     }
@@ -236,7 +233,6 @@ impl Machine {
         (deleting.status == "True").then_some(&deleting.reason)
     }
 
-    /// Whether it is being deleted.
     pub fn is_deleting(&self) -> bool {
         self.metadata.deletion_timestamp.is_some()
     }

@@ -14,9 +14,8 @@ use crate::{
 /// An owner reference without its version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner<'a> {
-    /// Its name; it is in the same namespace.
+    /// The owner's name; it is in the same namespace.
     pub name: &'a str,
-    /// Its uid.
     pub uid: &'a str,
 }
 

@@ -8,7 +8,7 @@
 pub struct Reason {
     /// One CamelCase word.
     pub name: &'static str,
-    /// What it means.
+    /// What the reason means.
     pub meaning: &'static str,
     /// What the controller does next by itself.
     pub next: &'static str,
@@ -21,21 +21,21 @@ pub struct Reason {
 /// How much a reason explains of a fault. The first explains most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rank {
-    /// It says what has to be corrected.
+    /// The finding says what has to be corrected.
     Cause,
-    /// It says which part fails, and another finding may say why.
+    /// The finding says which part fails, and another finding may say why.
     Failure,
     /// The API does not answer the manager.
     Outage,
     /// The published address does not answer the manager. That may be harmless, or the reason why workers fail.
     Endpoint,
-    /// It usually follows from something else.
+    /// The finding usually follows from something else.
     Symptom,
-    /// It ends by itself.
+    /// The finding ends by itself.
     Progress,
-    /// It only sums up other conditions.
+    /// The finding only sums up other conditions.
     Summary,
-    /// It is worth knowing, but explains no failure.
+    /// The finding is worth knowing, but explains no failure.
     Remark,
     /// Something could not be checked.
     Doubt,
@@ -49,7 +49,6 @@ impl Rank {
 }
 
 impl Reason {
-    /// A reason.
     pub const fn new(
         name: &'static str,
         meaning: &'static str,

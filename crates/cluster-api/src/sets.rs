@@ -37,7 +37,6 @@ pub struct MachineTemplateSpec {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct MachineTemplate {
-    /// Its spec.
     pub spec: MachineSpec,
 }
 
@@ -57,6 +56,6 @@ pub struct ReplicaCounts {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct ReportedVersion {
-    /// Its text.
+    /// The version's text.
     pub version: String,
 }

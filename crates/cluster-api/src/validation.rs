@@ -8,12 +8,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A validation error.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ValidationError {
     /// Path of the field from the root of the object, e.g. `spec.mounts[0].path`.
     pub path: String,
-    /// Its value as text; empty where it is absent, long or secret.
+    /// The field's value as text; empty where it is absent, long or secret.
     pub value: String,
     /// What is wrong and how to correct it.
     pub remedy: String,
@@ -35,7 +34,7 @@ impl ValidationError {
         Self { path, value, remedy, tolerated: false }
     }
 
-    /// The same error as one about which admission only warns.
+    /// Turns this error into one about which admission only warns.
     #[must_use]
     pub fn tolerated(self) -> Self {
         Self { tolerated: true, ..self }
@@ -51,7 +50,8 @@ impl ValidationError {
         errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
     }
 
-    /// These errors, and `more` of fields that have none yet. If a text cannot be parsed, two checks may find that.
+    /// Adds to `errors` those of `more` whose fields have no error yet. If a text cannot be parsed, two checks may find
+    /// that.
     pub fn merge(mut errors: Vec<Self>, more: Vec<Self>) -> Vec<Self> {
         let is_new = |new: &Self| errors.iter().all(|known| known.path != new.path);
         let more: Vec<_> = more.into_iter().filter(is_new).collect();

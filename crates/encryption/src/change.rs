@@ -5,11 +5,11 @@ use pki::Keyring;
 /// The state of a cluster that gets its first key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// It has neither data nor API servers.
+    /// The cluster has neither data nor API servers.
     Empty,
-    /// It has no API servers yet, but its database may have data.
+    /// The cluster has no API servers yet, but its database may have data.
     WithData,
-    /// It may have both.
+    /// The cluster may have both.
     Running,
 }
 

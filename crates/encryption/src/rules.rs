@@ -3,11 +3,11 @@
 //! 1. The keys are lost, damaged, or not those of the API servers: change nothing.
 //! 2. There are none yet: create the first.
 //! 3. The data may be older than the last rewrite: record that another one is due.
-//! 4. All Secrets have the key of the wanted generation: nothing to do.
+//! 4. All Secrets have the key of the desired generation: nothing to do.
 //! 5. An API server has another keyring or is not ready, or the control plane is busy: wait.
 //! 6. A Snapshot is being taken, which a rollout could interrupt: wait.
 //! 7. A new key only reads: let it write.
-//! 8. A higher generation is wanted: add its key.
+//! 8. A higher generation is desired: add its key.
 //! 9. Rewrite all Secrets, and record that.
 
 use api::reasons::cluster::secrets_encrypted as reasons;
@@ -26,11 +26,11 @@ const FULL: usize = Keyring::MOST_KEYS / 2;
 /// The key Secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Found<'a> {
-    /// It does not exist.
+    /// The Secret does not exist.
     Nothing,
-    /// It has no keyring of ours.
+    /// The Secret has no keyring of ours.
     Other,
-    /// It has this one.
+    /// The Secret has this keyring.
     Keys(&'a KeyringFact),
 }
 
@@ -43,13 +43,12 @@ impl<'a> From<Option<&'a SecretFact>> for Found<'a> {
 /// An API server that may run now or later, also one that is starting, ending or unreachable; or a template for such.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Server {
-    /// Its kind and name.
+    /// The API server's kind and name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its [`KeyringFact::fingerprint`], or [`Keyring::PLAIN`].
+    /// The API server's [`KeyringFact::fingerprint`], or [`Keyring::PLAIN`].
     pub fingerprint: String,
-    /// It serves, and is not being deleted.
+    /// The API server serves, and is not being deleted.
     pub is_ready: bool,
 }
 
@@ -66,7 +65,6 @@ pub struct Facts<'a> {
     pub had_keys: bool,
     /// What a first key would meet; `None` while the keys are to come from a Snapshot.
     pub start: Option<Start>,
-    /// The API servers.
     pub servers: Vec<Server>,
     /// What the control plane waits for, such as the end of a restore.
     pub busy: Option<&'a str>,
@@ -76,11 +74,9 @@ pub struct Facts<'a> {
     pub snapshot: Option<&'a str>,
     /// The rewrite that this process has begun last.
     pub progress: &'a Progress,
-    /// The time.
     pub now: Timestamp,
 }
 
-/// The next step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
     /// The cluster is not encrypted.
@@ -99,7 +95,6 @@ pub enum Next {
     Done(i32),
 }
 
-/// Decides it.
 pub fn next(facts: &Facts<'_>) -> Next {
     let Found::Keys(ring) = facts.found else { return without_keys(facts) };
     if let Some(Server { name, fingerprint, .. }) =
@@ -138,7 +133,7 @@ pub fn next(facts: &Facts<'_>) -> Next {
     }
 }
 
-/// A stamp for a message. It grows with each rotation.
+/// A fingerprint for a message. It grows with each rotation.
 fn brief(fingerprint: &str) -> String {
     let names: Vec<_> = fingerprint.split(',').collect();
     match names.split_at_checked(3) {

@@ -13,7 +13,8 @@ use serde_json::json;
 
 use crate::change::{Change, restored};
 
-/// Annotation of the Secret: no control plane deletes it, because data that needs it may have outlived a cluster.
+/// Annotation of the key Secret: with `true`, no control plane deletes it, because data that needs it may have outlived
+/// a cluster.
 pub const KEEP: &str = "k0smotron.io/keep-encryption-keys";
 
 /// The write that sets [`KEEP`].
@@ -36,7 +37,7 @@ pub struct Place<'a> {
     pub moves: bool,
 }
 
-/// Its name.
+/// The name of a cluster's key Secret.
 pub fn secret_name(cluster: &str) -> String {
     format!("{cluster}-encryption")
 }

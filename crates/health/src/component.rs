@@ -7,17 +7,14 @@ use k0s::{ClusterConfig, Flag};
 /// One of them. The controller manager comes first, because nothing needs scheduling without it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Component {
-    /// kube-controller-manager.
     ControllerManager,
-    /// kube-scheduler.
     Scheduler,
 }
 
 impl Component {
-    /// Both.
     pub const ALL: [Self; 2] = [Self::ControllerManager, Self::Scheduler];
 
-    /// Those that k0s runs with these arguments, and that listen where the API server looks for them.
+    /// The components that k0s runs with these arguments, and that listen where the API server looks for them.
     pub fn probed<S: AsRef<str>>(arguments: &[S], config: &ClusterConfig) -> Vec<Self> {
         let flags = k0s::flags(arguments);
         let is_probed = |component: &Self| {
@@ -48,7 +45,7 @@ impl Component {
         if self == Self::Scheduler { "kube-scheduler" } else { "kube-controller-manager" }
     }
 
-    /// Its section in the k0s configuration.
+    /// The component's section in the k0s configuration.
     pub(crate) fn section(self) -> &'static str {
         if self == Self::Scheduler { "scheduler" } else { "controllerManager" }
     }

@@ -37,29 +37,29 @@ pub struct Findings {
 /// The state of one component on one replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// It has not been seen to run yet. Within a minute it gets another state.
+    /// The component has not been seen to run yet. Within a minute it gets another state.
     Starting,
-    /// It runs, or has been down only for a moment.
+    /// The component runs, or has been down only for a moment.
     Working,
-    /// It does not work.
+    /// The component does not work.
     Failing(Failure),
-    /// Its API server does not tell.
+    /// The component's API server does not tell.
     Unknown,
 }
 
 /// How a component fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// It stays down.
+    /// The component stays down.
     Down,
-    /// It runs for a while each time, for example until it has taken its Lease.
+    /// The component runs for a while each time, for example until it has taken its Lease.
     Exits,
 }
 
 /// How the components have fared with a configuration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Trial {
-    /// It is too early to say, or the replicas differ.
+    /// The outcome is not known yet, or the replicas differ.
     #[default]
     Open,
     /// All have run for a while.
@@ -71,9 +71,9 @@ pub enum Trial {
 /// What k0s has said about a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Acceptance {
-    /// It has applied it.
+    /// k0s has applied the configuration.
     Applied,
-    /// It rejects it with this error.
+    /// k0s rejects the configuration with this error.
     Ignored(String),
 }
 
@@ -93,7 +93,7 @@ pub enum Contact {
 /// Why a rollout does not go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Halt {
-    /// It is not known yet whether the components of a new replica run.
+    /// Whether the components of a new replica run is not known yet.
     Starting(String),
     /// A component that works on an old replica fails on a new one.
     Regression(String),

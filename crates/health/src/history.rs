@@ -51,7 +51,7 @@ struct Series {
     /// The last answer, and since when it has been the same.
     answer: Option<(Option<bool>, Timestamp)>,
     has_exited: bool,
-    /// Its failure has been seen with the present configuration.
+    /// The component's failure has been seen with the present configuration.
     is_confirmed: bool,
 }
 

@@ -54,7 +54,6 @@ pub struct Subject {
 /// A pod or a controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replica {
-    /// Its name.
     pub name: String,
     /// A value that changes when it restarts.
     pub id: String,
@@ -218,7 +217,7 @@ impl Lapse {
     const LIMIT: SignedDuration = SignedDuration::from_secs(40);
     const RETRY: SignedDuration = SignedDuration::from_secs(10);
 
-    /// Whether it has failed, but not for long enough since the last change.
+    /// Whether the check has failed, but not for long enough since the last change.
     fn is_open(&self, changed: Timestamp) -> bool {
         self.failing_since
             .zip(self.asked)

@@ -23,7 +23,7 @@ pub enum Action {
     DeleteLease(String),
     /// Delete EtcdMember, lease and ControlNode.
     CleanUp(String),
-    /// The same for a controller whose Machine is gone.
+    /// Delete the EtcdMember, lease and ControlNode of a controller whose Machine is gone.
     Forget(String),
     /// Ask the member of this name to leave.
     RemoveMember(String),
@@ -31,7 +31,7 @@ pub enum Action {
     RemoveStray(k0s::PeerFact),
     /// Replace our Plan, if there is one, by a new one.
     StartUpdate(u32),
-    /// The same, to restart one controller.
+    /// Replace our Plan, if there is one, by one that restarts one controller.
     Restart(String, u32),
     CancelUpdate,
 }

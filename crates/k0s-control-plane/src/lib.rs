@@ -5,8 +5,13 @@
 //!
 //! Does not know how a host gets k0s, which is up to K0sControllerConfig and an infrastructure provider.
 //!
-//! A layer imports only from itself and from lower ones, and the first three are pure: 1 `model`, 2 `rules`, 3 `decide`,
-//! `take_over`, `plan`, `upkeep`, `messages` and `status`, 4 `observe`, `act` and `gauges`.
+//! Each operation has a folder, and a file's layer follows from its name (see `tests/layers.rs`). A layer imports only
+//! from itself and from lower ones, and the first three are pure:
+//!
+//! 1. `observed`, `facts`, `stored` and `action`, in any folder.
+//! 2. The rules of the operations: every file that no other layer names.
+//! 3. The top-level `decide`, `takeover`, `plan`, `upkeep`, `messages` and `status`; `etcd/status` and `restore/status`.
+//! 4. `observe`, `act` and `gauges`, in any folder.
 
 mod act;
 mod action;
@@ -69,9 +74,9 @@ struct ControlPlanes {
     /// Of workers only the metadata is kept.
     machines: Cache<Option<Arc<Machine>>>,
     machine_pools: Cache<()>,
-    /// They only lead to a warning, so the controller works without them.
+    /// MachineHealthChecks only lead to a warning, so the controller works without them.
     health_checks: OptionalKind<HealthCheck>,
-    /// Their CRD comes with the bootstrap provider, which need not be installed.
+    /// The configs' CRD comes with the bootstrap provider, which need not be installed.
     configs: Referred<Config>,
     infrastructure: Referred<Infrastructure>,
     /// The `spec.template` of templates for infrastructure machines.

@@ -17,7 +17,7 @@ pub fn arg_words(items: &[String]) -> Vec<String> {
     read_args(items).into_iter().map(|word| word.text).collect()
 }
 
-/// The same, each with its source.
+/// Like `arg_words`, each with its source.
 pub fn read_args(items: &[String]) -> Vec<Word> {
     let mut words: Vec<Word> = Vec::new();
     let mut is_open = false;
@@ -42,7 +42,7 @@ pub fn hides_flags(item: &str) -> bool {
 }
 
 const QUOTES: [char; 2] = ['"', '\''];
-/// Its values are joined into one, and lose their quotes then.
+/// The flag's values are joined into one, and lose their quotes then.
 pub(crate) const KUBELET: &str = "--kubelet-extra-args";
 
 fn of_item(item: &str) -> Vec<Word> {

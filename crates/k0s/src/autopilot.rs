@@ -7,9 +7,9 @@ use crate::Binary;
 
 /// Autopilot carries out only the Plan with this name.
 pub const PLAN_NAME: &str = "autopilot";
-/// On a Plan of ours: the digest of its version and its binaries.
+/// Annotation on a Plan of ours: the digest of its version and its binaries.
 const DIGEST: &str = "k0smotron.io/update-digest";
-/// On a Plan of ours: how many Plans for the same update have failed before.
+/// Annotation on a Plan of ours: how many Plans for the same update have failed before.
 const ATTEMPT: &str = "k0smotron.io/update-attempt";
 /// The beginning of the ids of our Plans for workers. No [`control_plane_prefix`] matches it.
 const WORKERS_PREFIX: &str = "k0smotron-workers-";
@@ -62,9 +62,8 @@ pub fn workers_only_policy() -> [Value; 2] {
 /// What matters of the Plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlanFact {
-    /// Its uid.
     pub uid: String,
-    /// Its `spec.id`.
+    /// The Plan's `spec.id`.
     pub id: String,
     /// When a Plan of ours was made, by our clock.
     pub started: Timestamp,
@@ -72,11 +71,11 @@ pub struct PlanFact {
     pub digest: String,
     /// How many Plans of ours for the same update have failed before.
     pub attempt: u32,
-    /// Its `status.state`.
+    /// The Plan's `status.state`.
     pub state: String,
     /// What autopilot says about that state.
     pub description: String,
-    /// It updates controllers, and not only workers.
+    /// The Plan updates controllers, and not only workers.
     pub targets_controllers: bool,
     /// The names and states of those controllers.
     pub controllers: Vec<(String, String)>,
@@ -99,7 +98,7 @@ impl PlanFact {
         )
     }
 
-    /// Its state, for a message.
+    /// The Plan's state, for a message.
     pub fn shown_state(&self) -> &str {
         if self.state.is_empty() { "not begun" } else { &self.state }
     }
@@ -127,7 +126,7 @@ impl PlanFact {
         self.started.checked_add(stays_for).ok()
     }
 
-    /// Whether that time has come.
+    /// Whether the time of [`Self::gives_way_at`] has come.
     pub fn gives_way(&self, now: Timestamp) -> bool {
         self.gives_way_at().is_some_and(|at| at <= now)
     }
@@ -138,11 +137,11 @@ impl PlanFact {
 pub struct WorkerFact {
     /// The version of its kubelet, which has no build number.
     pub kubelet: String,
-    /// Its architecture, as Go names it.
+    /// The Node's architecture, as Go names it.
     pub architecture: String,
-    /// Its condition `Ready` is `True`.
+    /// The Node's condition `Ready` is `True`.
     pub ready: bool,
-    /// It is unschedulable.
+    /// The Node is unschedulable.
     pub cordoned: bool,
     /// The last signal of autopilot.
     pub signal: Option<Signal>,

@@ -22,13 +22,13 @@ use table::{DOCUMENT, Fields, NEWEST_MINOR, SPEC, Type, each};
 pub enum Flaw {
     /// k0s does not know its name.
     Name,
-    /// Its type.
+    /// The field's type.
     Type,
-    /// Its value.
+    /// The field's value.
     Value,
-    /// It is missing, unless the network of a Cluster still supplies it.
+    /// The field is missing, unless the network of a Cluster still supplies it.
     MissingRange,
-    /// It is left out of the file, or k0s starts with it or is too new for us to know.
+    /// The field is left out of the file, or k0s starts with it or is too new for us to know.
     Doubt,
 }
 

@@ -11,9 +11,8 @@ pub enum FlagError {
     /// An item cannot be split into words.
     #[error("controlPlaneFlags[{index}] {item:?}: {why}")]
     Words {
-        /// Its place in the list.
+        /// The flag's place in the list.
         index: usize,
-        /// The item.
         item: String,
         /// What is wrong with it.
         why: SplitError,
@@ -23,7 +22,7 @@ pub enum FlagError {
         "controlPlaneFlags: {flag} would make the control plane a node, which is impossible in a pod; remove it"
     )]
     Worker {
-        /// The flag.
+        /// The flag that would start a kubelet.
         flag: String,
     },
 }

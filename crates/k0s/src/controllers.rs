@@ -24,15 +24,13 @@ pub struct Controllers {
 /// What matters of an EtcdMember.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberFact {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
     /// The IP address for other members.
     pub peer_address: String,
     /// The status of the condition `Joined`; `None` while it is not reported.
     pub joined: Option<bool>,
-    /// It is asked to leave. k0s resets this at each start.
+    /// The member is asked to leave. k0s resets this at each start.
     pub leave: bool,
     /// The leader has told the controller to stop (label `k0s.k0sproject.io/shutdown`).
     pub stopping: bool,
@@ -47,28 +45,25 @@ pub struct MemberFact {
 /// A member in etcd's own list.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PeerFact {
-    /// Its ID.
     pub id: u64,
-    /// Its name; empty if it has never started.
+    /// The member's name; empty if it has never started.
     pub name: String,
     /// The host in its peer URL.
     pub address: String,
-    /// It has no vote yet.
+    /// The member has no vote yet.
     pub is_learner: bool,
 }
 
 /// What matters of a ControlNode.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ControlNodeFact {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its IP addresses and its host name.
+    /// The ControlNode's IP addresses and its host name.
     pub addresses: Vec<String>,
     /// The version of k0s that runs; empty if it is not reported.
     pub version: String,
-    /// It has the annotation that makes its host leave etcd at shutdown.
+    /// The ControlNode has the annotation that makes its host leave etcd at shutdown.
     pub leave: bool,
     /// The last update that autopilot has asked of it.
     pub signal: Option<Signal>,
@@ -77,13 +72,11 @@ pub struct ControlNodeFact {
 /// What matters of a lease.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseFact {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its holder; empty if it was released.
+    /// The lease's holder; empty if it was released.
     pub holder: String,
-    /// Whether it is being renewed.
+    /// Whether the lease is being renewed.
     pub liveness: Liveness,
 }
 
@@ -91,15 +84,15 @@ pub struct LeaseFact {
 /// changes count, and they are timed with the clock of the observer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Liveness {
-    /// It has a holder, and has changed or appeared within the last 20 seconds.
+    /// The lease has a holder, and has changed or appeared within the last 20 seconds.
     Fresh,
-    /// It was last seen to change between 20 and 60 seconds ago.
+    /// The lease was last seen to change between 20 and 60 seconds ago.
     Late,
-    /// It was never seen to change, although two renewals were due.
+    /// The lease was never seen to change, although two renewals were due.
     Silent,
-    /// It was released, or has not changed for 60 seconds.
+    /// The lease was released, or has not changed for 60 seconds.
     Stale,
-    /// It has not been observed long enough.
+    /// The lease has not been observed long enough.
     #[default]
     Unknown,
 }

@@ -20,7 +20,7 @@ pub struct Binary {
     pub architecture: &'static str,
     /// Where hosts download it.
     pub url: String,
-    /// Its checksum, if that is known.
+    /// The binary's checksum, if that is known.
     pub sha256: Option<String>,
 }
 
@@ -58,7 +58,7 @@ fn check_length(url: &str) -> Result<(), DownloadError> {
 /// How the k0s binary gets onto a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Download {
-    /// It is part of the image.
+    /// The binary is part of the image.
     PreInstalled,
     /// The install script of k0s downloads it.
     Script {
@@ -67,9 +67,8 @@ pub enum Download {
         /// The version; `None`: the latest stable one.
         version: Option<Version>,
     },
-    /// It is downloaded from a URL, whatever version that has.
+    /// The binary is downloaded from a URL, whatever version that has.
     Fetch {
-        /// The URL.
         url: String,
         /// Path of the binary.
         to: String,
@@ -81,7 +80,7 @@ pub enum Download {
         /// Path of the binary.
         to: String,
     },
-    /// It is a blob of an OCI registry, downloaded by `oras`, which must be part of the image.
+    /// The binary is a blob of an OCI registry, downloaded by `oras`, which must be part of the image.
     Oci {
         /// The reference with its digest, without the scheme.
         reference: String,
@@ -101,7 +100,7 @@ pub enum DownloadError {
         "downloadURL {0:?} is not a valid URL; it needs a host after the scheme, and must not contain blanks or control characters"
     )]
     Unparsable(String),
-    /// It has this many characters.
+    /// The URL has this many characters.
     #[error("downloadURL has {0} characters; use at most {LONGEST_URL}")]
     TooLong(usize),
     /// The reference has no digest.

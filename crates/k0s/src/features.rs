@@ -26,7 +26,7 @@ pub enum Feature {
     WindowsWorkers,
     /// k0s applies the CRDs of autopilot directly, not through its folder of manifests.
     AutopilotWithoutFiles,
-    /// The same for Helm charts and their CRD.
+    /// k0s applies Helm charts and their CRD directly, not through its folder of manifests.
     ChartsWithoutFiles,
     /// A controller that leaves etcd stops its own etcd first; see [`crate::LeaveLevel::L2`].
     LeaveStopsTarget,

@@ -23,15 +23,15 @@ const NODE_LABELS: [&str; 2] = ["--node-labels", "--node_labels"];
 /// A label that a kubelet refuses, by its name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RefusedLabel {
-    /// It is reserved, but Cluster API copies it from a Machine to its Node.
+    /// The label is reserved, but Cluster API copies it from a Machine to its Node.
     OfMachine(String),
-    /// It is reserved.
+    /// The label is reserved.
     Reserved(String),
-    /// Its name or its value is not that of a label.
+    /// The label's name or its value is not that of a label.
     Malformed(String),
 }
 
-/// Those among the arguments of k0s.
+/// The refused labels among the arguments of k0s.
 pub fn refused_labels(arguments: &[String]) -> Vec<RefusedLabel> {
     let mut refused = Vec::new();
     for list in lists(arguments) {

@@ -16,7 +16,7 @@ const FIELDS: [&str; 4] = ["podCIDR", "serviceCIDR", "dualStack", "primaryAddres
 pub struct Ranges(Map<String, Value>);
 
 impl Ranges {
-    /// Those of a whole configuration.
+    /// The ranges of a whole configuration.
     pub fn of(config: &Map<String, Value>) -> Self {
         ClusterConfig(config.clone()).ranges()
     }
@@ -50,7 +50,7 @@ impl Ranges {
         true
     }
 
-    /// Those of pods, and those of Services.
+    /// The ranges of pods, and the ranges of Services.
     fn effective(&self) -> [Vec<String>; 2] {
         let config = self.as_config();
         let is_dual = config.get("network.dualStack.enabled") == Some(&Value::Bool(true));
@@ -107,7 +107,6 @@ impl Ranges {
 }
 
 impl ClusterConfig {
-    /// Its ranges.
     pub fn ranges(&self) -> Ranges {
         let found = |field: &str| Some((field.to_owned(), self.get(&format!("network.{field}"))?.clone()));
         Ranges(FIELDS.into_iter().filter_map(found).collect())

@@ -1,6 +1,6 @@
 //! Flags on which a newer etcd or kubelet exits (H-165, I-46).
 
-/// Those of `--experimental-*` that have become feature gates of etcd. The others have only lost that prefix.
+/// The `--experimental-*` flags that have become feature gates of etcd. The others have only lost that prefix.
 const ETCD_GATES: [(&str, &str); 6] = [
     ("compact-hash-check-enabled", "CompactHashCheck"),
     ("enable-lease-checkpoint", "LeaseCheckpoint"),

@@ -60,13 +60,13 @@ const AFTER_A_MINUTE: &str =
 /// What decides which stacks a controller writes.
 #[derive(Clone, Copy, Debug)]
 pub struct Stacks<'a> {
-    /// Its version. Without one, the stacks of all versions are held.
+    /// The controller's version. Without one, the stacks of all versions are held.
     pub version: Option<&'a Version>,
-    /// Its arguments.
+    /// The controller's arguments.
     pub arguments: &'a [String],
-    /// Its network provider. Without one, the stacks of all providers are held.
+    /// The controller's network provider. Without one, the stacks of all providers are held.
     pub network_provider: Option<&'a str>,
-    /// It runs an etcd member.
+    /// The controller runs an etcd member.
     pub own_etcd: bool,
 }
 

@@ -15,7 +15,7 @@ const WAIVER: &str = "--ignore-pre-flight-checks";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Survey {
-    /// It has cgroup v1.
+    /// The host has cgroup v1.
     pub cgroup_v1: bool,
     /// The paths of its drop-ins for containerd 1.
     pub old_drop_ins: Vec<String>,
@@ -23,7 +23,7 @@ pub struct Survey {
     pub ignores_checks: bool,
     /// A flag lets the kubelet run on cgroup v1, whatever its profile says.
     pub kubelet_accepts_cgroup_v1: bool,
-    /// Its worker profile.
+    /// The host's worker profile.
     pub profile: String,
     /// The flags of its kubelet that k0s 1.37 lacks.
     #[serde(skip_serializing_if = "Vec::is_empty")]

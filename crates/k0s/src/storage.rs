@@ -53,7 +53,7 @@ impl Storage {
 pub struct Misplaced {
     /// The field of the k0s configuration that names the place.
     pub field: String,
-    /// That place.
+    /// The place that the field names.
     pub place: String,
     /// Where it should be.
     pub usual: PathBuf,

@@ -19,7 +19,6 @@ const LARGEST: u64 = 1 << 20;
 /// What a host becomes when it joins with a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// A worker node.
     Worker,
     /// Another controller.
     Controller,
@@ -41,10 +40,10 @@ pub enum TokenError {
     /// Not base64.
     #[error("the join token is not valid base64; copy all of it, as one line")]
     Base64,
-    /// It cannot be decompressed.
+    /// The token cannot be decompressed.
     #[error("the join token cannot be decompressed (gzip); copy all of it")]
     Gzip,
-    /// It contains no usable kubeconfig.
+    /// The token contains no usable kubeconfig.
     #[error("the join token contains no usable kubeconfig: {0}")]
     Kubeconfig(String),
     /// The name of the user is that of no role.
@@ -100,7 +99,6 @@ impl BootstrapToken {
         &self.id
     }
 
-    /// The secret.
     pub fn secret(&self) -> &SecretBytes {
         &self.secret
     }
@@ -125,7 +123,6 @@ pub struct JoinToken {
     pub server: String,
     /// The certificate of the cluster's CA in PEM format.
     pub ca: Vec<u8>,
-    /// The bootstrap token.
     pub token: BootstrapToken,
 }
 

@@ -19,7 +19,7 @@ pub struct Kubelet {
 pub struct UpgradeFacts<'a> {
     /// The versions of the pods that run, or the one in the status if none does. Empty for a new cluster.
     pub running: &'a [Version],
-    /// Those of which a pod has been Ready. They may have stored data that an older minor version cannot read.
+    /// The versions of which a pod has been Ready. They may have stored data that an older minor version cannot read.
     pub served: &'a [Version],
     /// The version that the user wants.
     pub target: &'a Version,

@@ -23,7 +23,6 @@ pub struct Version {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("version {text:?}: {why}; write it like v1.36.3+k0s.1")]
 pub struct VersionError {
-    /// The text.
     pub text: String,
     /// What is wrong with it.
     pub why: &'static str,
@@ -39,7 +38,7 @@ impl Version {
         Self { numbers: [major, minor, patch], prerelease: None, build, metadata: None }
     }
 
-    /// The same as `parse`, but also reads `1` and `1.36`. Missing numbers are 0.
+    /// Like `parse`, but also reads `1` and `1.36`. Missing numbers are 0.
     pub fn parse_lenient(text: &str) -> Result<Self, VersionError> {
         parse(text, 1)
     }

@@ -22,7 +22,6 @@ const VALUES_OF_A_KUBECONFIG: usize = 250_000;
 pub struct Error {
     /// Counts from 1.
     pub line: usize,
-    /// The cause.
     pub why: String,
 }
 
@@ -45,7 +44,7 @@ pub fn read(text: &str, most_values: usize) -> Result<Documents, Error> {
 /// Why a kubeconfig cannot be read. It quotes no value, because that may be a credential.
 #[derive(Debug, thiserror::Error)]
 pub enum KubeconfigError {
-    /// It is no YAML.
+    /// The text is no YAML.
     #[error(transparent)]
     Text(#[from] Error),
     /// The value at this path does not fit.

@@ -10,7 +10,7 @@ pub fn write(value: &Value) -> Result<String, Error> {
     write_quoting(value, &|_| false)
 }
 
-/// The same, with quotes also around the texts that `is_quoted` chooses.
+/// Like `write`, with quotes also around the texts that `is_quoted` chooses.
 pub fn write_quoting(value: &Value, is_quoted: &dyn Fn(&str) -> bool) -> Result<String, Error> {
     // A folded line would make a text of a clusterctl variable that stands for a list.
     let options = serde_saphyr::ser_options! { folded_wrap_chars: usize::MAX };

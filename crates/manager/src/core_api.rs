@@ -19,7 +19,6 @@ pub struct CoreApi {
 }
 
 impl CoreApi {
-    /// Starts the watch.
     pub fn watch(context: &Context) -> Self {
         let context = context.of_one_controller();
         let crds = reconcile::served_versions(&context);

@@ -59,7 +59,6 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     .with_context(|| format!("{text:?} is neither a level nor a filter such as info,reconcile=debug"))
 }
 
-/// Starts logging.
 pub fn start(text: String, format: LogFormat) -> anyhow::Result<Level> {
     let (filter, handle) = reload::Layer::new(filter(&text).context("--log-level")?);
     let registry = tracing_subscriber::registry().with(filter);

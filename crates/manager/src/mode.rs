@@ -43,7 +43,6 @@ impl Mode {
         }
     }
 
-    /// Parses the flag.
     pub fn parse(text: &str) -> Result<Self, String> {
         Self::EVERY.into_iter().find(|mode| mode.as_str() == text).ok_or_else(|| {
             let known: Vec<_> =

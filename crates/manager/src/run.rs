@@ -215,7 +215,7 @@ fn etcd_image(flags: &Flags) -> String {
     }
 }
 
-/// Their controllers are not counted, so that a manager without the CRD of Snapshots becomes ready.
+/// The backup controllers are not counted, so that a manager without the CRD of Snapshots becomes ready.
 fn start_backups(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> Backups {
     if !flags.snapshot_image.is_empty() {
         context.set_job_image(&flags.snapshot_image);

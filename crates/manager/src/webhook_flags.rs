@@ -52,7 +52,7 @@ impl WebhookFlags {
         self.with(Service { namespace: namespace?, name: names.service }, own, tls)
     }
 
-    /// The same for the runtime extension.
+    /// Like `options`, for the runtime extension.
     pub fn of_extension(&self, namespace: Option<String>, tls: TlsOptions) -> Option<Options> {
         let secret = extension::SECRET.to_owned();
         let own =

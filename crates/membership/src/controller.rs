@@ -19,32 +19,28 @@ const SHUTDOWN: SignedDuration = SignedDuration::from_mins(10);
 /// The part that a controller has in its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It has not joined. Its member may exist and even vote, because k0s promotes that before the API server starts.
+    /// The controller has not joined. Its member may exist and even vote, because k0s promotes that before the API
+    /// server starts.
     Joiner,
-    /// It has joined and not left, whether it works or not.
+    /// The controller has joined and not left, whether it works or not.
     Voter,
-    /// It has left, or was released without having joined.
+    /// The controller has left, or was released without having joined.
     Former,
 }
 
 /// A Machine, and what its cluster shows of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Controller<'a> {
-    /// The Machine.
     pub machine: &'a MachineFact,
-    /// Its role.
     pub role: Role,
-    /// Its EtcdMember.
     pub member: Option<&'a MemberFact>,
-    /// Its ControlNode.
     pub control_node: Option<&'a ControlNodeFact>,
-    /// Its lease.
     pub lease: Option<&'a LeaseFact>,
-    /// Whether its k0s runs; `None` if it has no lease.
+    /// Whether the controller's k0s runs; `None` if it has no lease.
     pub liveness: Option<Liveness>,
-    /// It may restart at any moment, by autopilot or over a login.
+    /// The controller may restart at any moment, by autopilot or over a login.
     pub updating: bool,
-    /// Its update has had its time, and autopilot is still draining its Node.
+    /// The controller's update has had its time, and autopilot is still draining its Node.
     pub drain_is_blocked: bool,
 }
 
@@ -87,29 +83,28 @@ impl<'a> Controller<'a> {
         self.machine.name.clone()
     }
 
-    /// Whether its Machine is being deleted.
     pub fn is_deleting(&self) -> bool {
         self.machine.deletion.is_some()
     }
 
-    /// Whether it votes and is known to work.
+    /// Whether the controller votes and is known to work.
     pub fn is_alive(&self) -> bool {
         self.role == Role::Voter
             && self.liveness == Some(Liveness::Fresh)
             && self.member.is_none_or(|member| member.joined == Some(true))
     }
 
-    /// Whether its k0s is known not to run. Its etcd may run nevertheless, and it keeps its vote.
+    /// Whether the controller's k0s is known not to run. Its etcd may run nevertheless, and it keeps its vote.
     pub fn is_dead(&self) -> bool {
         self.liveness == Some(Liveness::Stale)
     }
 
-    /// Whether it votes and was asked to leave.
+    /// Whether the controller votes and was asked to leave.
     pub fn is_leaving(&self) -> bool {
         self.role == Role::Voter && self.member.is_some_and(|member| member.leave || member.stopping)
     }
 
-    /// Whether it is alive and nothing is about to end that.
+    /// Whether the controller is alive and nothing is about to end that.
     pub(crate) fn is_reliable(&self) -> bool {
         let unprotected = self.is_deleting() && (!self.machine.hook || self.machine.skip_leave);
         self.is_alive() && !self.is_leaving() && !self.updating && !unprotected
@@ -137,17 +132,17 @@ impl MachineFact {
         self.can_join || self.record != JoinRecord::None
     }
 
-    /// Whether it has been dead or without its host for this long.
+    /// Whether the Machine has been dead or without its host for this long.
     pub(crate) fn is_unhealthy_for(&self, time: SignedDuration, now: Timestamp) -> bool {
         self.unhealthy_since.is_some_and(|since| now.duration_since(since) >= time)
     }
 
-    /// Whether it has had its time to join.
+    /// Whether the Machine has had its time to join.
     pub fn is_overdue(&self, now: Timestamp) -> bool {
         matches!(self.record, JoinRecord::Joining(since) if now.duration_since(since) >= self.join_timeout)
     }
 
-    /// Whether its host has given up the join, or it has had its time.
+    /// Whether the Machine's host has given up the join, or it has had its time.
     pub(crate) fn has_failed_to_join(&self, now: Timestamp) -> bool {
         self.attempt.has_failed() || self.is_overdue(now)
     }

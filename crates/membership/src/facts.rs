@@ -9,7 +9,7 @@ use crate::step::Cause;
 /// A control plane at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Facts {
-    /// That moment.
+    /// The moment that the facts describe.
     pub now: Timestamp,
     /// The desired number of controllers; `None` while the spec cannot be followed.
     pub replicas: Option<usize>,
@@ -49,7 +49,6 @@ pub struct Facts {
     pub remediation: Option<Remediation>,
     /// The EtcdMembers and ControlNodes without a Machine that have names such as we give. Others may be the user's own.
     pub former_names: Vec<String>,
-    /// Its Machines.
     pub machines: Vec<MachineFact>,
     /// What the workload cluster shows; `None` if it does not answer.
     pub workload: Option<Controllers>,
@@ -76,10 +75,10 @@ impl Facts {
 /// How an outdated Machine is replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Strategy {
-    /// It is deleted when its replacement has joined.
+    /// The outdated Machine is deleted when its replacement has joined.
     #[default]
     CreateFirst,
-    /// Its replacement is created when it is gone.
+    /// The outdated Machine's replacement is created when it is gone.
     DeleteFirst,
 }
 
@@ -140,50 +139,50 @@ impl Storage {
 /// The record of a Machine whose creation has begun.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Creating {
-    /// Its name.
+    /// The name of the Machine that is being created.
     pub name: String,
-    /// It cannot be completed, because the spec has changed or an object of that name cannot be used.
+    /// The Machine cannot be completed, because the spec has changed or an object of that name cannot be used.
     pub obsolete: bool,
 }
 
 /// What matters of a Machine.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MachineFact {
-    /// Its name.
     pub name: String,
     /// When it was created.
     pub created: Timestamp,
-    /// It is being deleted.
+    /// `Some` while the Machine is being deleted.
     pub deletion: Option<Deletion>,
-    /// It has our pre-terminate hook, so its host stays.
+    /// The Machine has our pre-terminate hook, so its host stays.
     pub hook: bool,
     /// What is recorded on it.
     pub record: JoinRecord,
     /// How long it may take to join.
     pub join_timeout: SignedDuration,
-    /// It has bootstrap data and may have a host, so it may ask to join at any moment.
+    /// The Machine has bootstrap data and may have a host, so it may ask to join at any moment.
     pub can_join: bool,
-    /// Whether it may still ask to join.
+    /// Whether the Machine may still ask to join.
     pub attempt: Attempt,
     /// The addresses and names of its host and its Node.
     pub addresses: Vec<String>,
     /// How the k0s that it runs lets a controller leave.
     pub level: LeaveLevel,
-    /// It should have a Node that is Ready, and has none.
+    /// The Machine should have a Node that is Ready, and has none.
     pub node_unready: bool,
-    /// It differs from the spec in something that only a new Machine gets.
+    /// The Machine differs from the spec in something that only a new Machine gets.
     pub outdated: bool,
-    /// It is outdated although it was created from the present spec.
+    /// The Machine is outdated although it was created from the present spec.
     pub arrived_outdated: bool,
-    /// It needs an update in place.
+    /// The Machine needs an update in place.
     pub behind: bool,
     /// The version or the download of an update in place is not recorded on it yet.
     pub updated: bool,
-    /// It is behind although it has the desired version in its spec, so its download is recorded before the update.
+    /// The Machine is behind although it has the desired version in its spec, so its download is recorded before the
+    /// update.
     pub will_download: bool,
-    /// Its infrastructure machine is being deleted, or the API server has said that there is none.
+    /// The Machine's infrastructure machine is being deleted, or the API server has said that there is none.
     pub host_gone: bool,
-    /// Its provider then destroys the host without waiting for our hook.
+    /// The Machine's provider then destroys the host without waiting for our hook.
     pub host_stops: bool,
     /// Since when it has been dead or without its host, as recorded on it.
     pub unhealthy_since: Option<Timestamp>,
@@ -201,11 +200,9 @@ pub struct MachineFact {
     pub skip_leave: bool,
     /// A user wants that even if no other controller stays.
     pub discard: bool,
-    /// Its infrastructure provider may be restarting its k0s.
+    /// The Machine's infrastructure provider may be restarting its k0s.
     pub restarting: bool,
-    /// It is paused.
     pub paused: bool,
-    /// Its failure domain.
     pub failure_domain: Option<String>,
 }
 
@@ -219,7 +216,7 @@ pub enum Attempt {
     Revoked,
     /// The controller cannot start, and has revoked its token. It may still have a member.
     Failed,
-    /// The same, and it has removed its member or has never had one.
+    /// Like `Failed`, and the controller has removed its member or has never had one.
     Withdrawn,
 }
 
@@ -233,9 +230,9 @@ impl Attempt {
 /// The deletion of a Machine.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Deletion {
-    /// When it began.
+    /// When the deletion began.
     pub since: Timestamp,
-    /// Its Node is drained, and Cluster API waits for no other hook than ours.
+    /// The Machine's Node is drained, and Cluster API waits for no other hook than ours.
     pub at_hook: bool,
 }
 
@@ -244,10 +241,10 @@ pub struct Deletion {
 pub enum JoinRecord {
     /// Nothing is recorded.
     None,
-    /// It has been able to join since this time.
+    /// The controller has been able to join since this time.
     Joining(Timestamp),
-    /// It was seen as a member at this time.
+    /// The controller was seen as a member at this time.
     Joined(Timestamp),
-    /// It was seen to have left.
+    /// The controller was seen to have left.
     Left,
 }

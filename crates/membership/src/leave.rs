@@ -45,8 +45,8 @@ pub fn is_due(facts: &Facts, one: &Controller) -> bool {
     one.is_deleting() && one.machine.hook && is_dispensable(facts, one.machine)
 }
 
-/// Its host stays while the quorum may depend on it (I-45). The token goes first, because a host that is not in etcd's list
-/// could otherwise join between that reading and its end.
+/// The joiner's host stays while the quorum may depend on it (I-45). The token goes first, because a host that is not
+/// in etcd's list could otherwise join between that reading and its end.
 pub fn end_join(members: &Members, one: &Controller) -> Option<Step> {
     let facts = members.facts;
     if !may_have_hidden_member(facts, one.machine) {

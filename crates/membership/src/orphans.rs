@@ -9,11 +9,9 @@ use crate::step::Step;
 /// The objects of a controller without a Machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Orphan<'a> {
-    /// Its EtcdMember.
     pub member: Option<&'a MemberFact>,
-    /// Its ControlNode.
     pub control_node: Option<&'a ControlNodeFact>,
-    /// Its lease, unless a successor on its host has that now.
+    /// The orphan's lease, unless a successor on its host has that now.
     pub lease: Option<&'a LeaseFact>,
 }
 

@@ -18,15 +18,15 @@ pub const HOST_GONE_AFTER: SignedDuration = SignedDuration::from_secs(30);
 pub enum Trouble {
     /// A user has asked for it.
     Forced,
-    /// It has not joined in time.
+    /// The Machine has not joined in time.
     NeverJoined,
-    /// Its infrastructure machine was deleted.
+    /// The Machine's infrastructure machine was deleted.
     HostGone,
-    /// Its controller has been dead for too long.
+    /// The Machine's controller has been dead for too long.
     Lost,
-    /// It has failed its health check.
+    /// The Machine has failed its health check.
     HealthCheck,
-    /// Its provider has given it no host.
+    /// The Machine's provider has given it no host.
     WithoutHost,
 }
 

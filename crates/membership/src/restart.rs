@@ -30,7 +30,7 @@ impl Facts {
         self.own_plan().filter(|plan| plan.id.starts_with(&restart_prefix(&self.plan_prefix)))
     }
 
-    /// The digest that our Plan needs to be still wanted.
+    /// The digest that our Plan must have to still be desired.
     pub(crate) fn desired_digest(&self) -> Option<&String> {
         match self.restart_plan() {
             Some(_) => self.restarts.as_ref().map(|restarts| &restarts.digest),

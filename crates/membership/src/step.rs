@@ -76,12 +76,11 @@ pub enum Step {
     DeleteAll,
     /// Remove the finalizer of the control plane.
     RemoveFinalizer,
-    /// Wait.
     Wait(Cause),
 }
 
 impl Step {
-    /// Whether it must be possible to create a Machine, now or in the next step (I-11).
+    /// Whether the step requires that a Machine can be created, now or in the next step (I-11).
     pub fn needs_new_machine(&self) -> bool {
         matches!(self, Self::Create(_) | Self::Replace(_) | Self::Remediate(..))
     }
@@ -100,13 +99,13 @@ pub enum Cause {
     Unreachable,
     /// The cluster was founded, and none of its controllers is left.
     AllLost,
-    /// It has not joined yet.
+    /// The Machine has not joined yet.
     Joining(String),
-    /// It has not joined in time.
+    /// The Machine has not joined in time.
     NeverJoined(String),
-    /// Its host has reported that its controller cannot start.
+    /// The Machine's host has reported that its controller cannot start.
     JoinFailed(String),
-    /// It is deleted and has not joined, but the quorum may depend on its member.
+    /// The Machine is deleted and has not joined, but the quorum may depend on its member.
     MayVote(String),
     /// Failed joins may have left members in etcd.
     Dangling,
@@ -116,23 +115,23 @@ pub enum Cause {
     Leaving(String),
     /// Cluster API drains its Node, or waits for other hooks.
     Draining(String),
-    /// It is paused.
+    /// The Machine is paused.
     Paused(String),
-    /// It works, and is annotated to go without leaving etcd. Only a user deletes such a Machine.
+    /// The Machine works, and is annotated to go without leaving etcd. Only a user deletes such a Machine.
     SkipsLeave(String),
-    /// Its host is the endpoint, and no user has chosen it for deletion.
+    /// The Machine's host is the endpoint, and no user has chosen it for deletion.
     IsEndpoint(String),
-    /// Its lease has not been observed long enough.
+    /// The Machine's lease has not been observed long enough.
     Unobserved(String),
-    /// It votes, and is not known to work.
+    /// The Machine votes, and is not known to work.
     Unhealthy(String),
     /// This member votes, and has no Machine that will stay or leave.
     WithoutMachine(String),
-    /// It has joined, but there is no object through which it could be asked to leave.
+    /// The Machine has joined, but there is no object through which it could be asked to leave.
     CannotBeAsked(String),
     /// Too few healthy members would remain.
     Quorum {
-        /// How many.
+        /// How many healthy members would remain.
         remaining: usize,
         /// How many are needed.
         needed: usize,
@@ -141,42 +140,42 @@ pub enum Cause {
     NeedsSurvivingQuorum(String),
     /// A replacement has to join first.
     Replacement,
-    /// It has the only copy of the data.
+    /// The Machine has the only copy of the data.
     OnlyCopy(String),
-    /// It is deleted and annotated to go without leaving etcd, but no other controller would stay.
+    /// The Machine is deleted and annotated to go without leaving etcd, but no other controller would stay.
     LastController(String),
     /// No controller leads k0s.
     NoLeader,
-    /// It has just joined, and no Machine is deleted before this time.
+    /// The Machine has just joined, and no Machine is deleted before this time.
     JustJoined(String, Timestamp),
     /// The desired version stops a member before it is removed, so it cannot replace the only controller.
     NewVersionNeedsSurvivingQuorum,
     /// A user has paused rollouts.
     RolloutPaused,
-    /// It was made from the present spec and is outdated all the same, so its replacement would be, too.
+    /// The Machine was made from the present spec and is outdated all the same, so its replacement would be, too.
     RolloutLoop(String),
     /// The running cluster cannot be changed as the spec says.
     ChangeRefused,
-    /// It is up to date, and its Node is not Ready.
+    /// The Machine is up to date, and its Node is not Ready.
     NodeNotReady(String),
-    /// It is unhealthy, and no other controller could keep the data while it is replaced.
+    /// The Machine is unhealthy, and no other controller could keep the data while it is replaced.
     OnlyController(String),
-    /// It is a replacement that has failed, and no more are allowed.
+    /// The Machine is a replacement that has failed, and no more are allowed.
     RetriesExhausted(String),
-    /// It is a replacement that has failed, and the next one is not created before this time.
+    /// The Machine is a replacement that has failed, and the next one is not created before this time.
     RetryPeriod(String, Timestamp),
-    /// It is being updated or restarted.
+    /// The Machine is being updated or restarted.
     Updating(String),
     /// Our Plan is running.
     PlanRuns,
     /// Our Plan has failed, and the next one is not created before this time.
     UpdateFailed(Timestamp),
-    /// Its update has not ended in time, so the same one is not tried again.
+    /// The Machine's update has not ended in time, so the same one is not tried again.
     UpdateStuck(String),
-    /// Its update has not ended in time, because autopilot cannot drain its Node.
+    /// The Machine's update has not ended in time, because autopilot cannot drain its Node.
     UpdateCannotDrain(String),
     /// There is a Plan of somebody else.
     ForeignPlan,
-    /// It has no ControlNode, so autopilot cannot update it.
+    /// The Machine has no ControlNode, so autopilot cannot update it.
     NoControlNode(String),
 }

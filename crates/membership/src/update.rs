@@ -121,7 +121,7 @@ fn stuck<'a>(members: &'a Members, plan: &PlanFact) -> Option<&'a Controller<'a>
 
 /// What becomes of a step while a Plan runs, which may restart any controller at any moment:
 ///
-/// 1. Our Plan is no longer wanted: delete it.
+/// 1. Our Plan is no longer desired: delete it.
 /// 2. A Machine that does not work is removed. Autopilot would wait for it for ever, so our Plan is deleted first.
 /// 3. Other changes of the members wait. A Plan of somebody else does not keep a missing controller from being created.
 pub fn beside_plan(members: &Members, step: Step) -> Step {

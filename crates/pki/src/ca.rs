@@ -104,12 +104,12 @@ impl Ca {
         &self.pem
     }
 
-    /// The same certificate in DER format.
+    /// The certificate of the CA without the rest of a chain, in DER format.
     pub fn certificate_der(&self) -> &[u8] {
         &self.der
     }
 
-    /// Its subject as text.
+    /// The CA's subject as text.
     pub fn subject(&self) -> &str {
         &self.subject
     }
@@ -119,12 +119,12 @@ impl Ca {
         self.not_before
     }
 
-    /// When it expires.
+    /// When the CA expires.
     pub fn not_after(&self) -> Timestamp {
         self.not_after
     }
 
-    /// Whether its private key is known.
+    /// Whether the CA's private key is known.
     pub(crate) fn can_sign(&self) -> bool {
         self.key.is_some()
     }

@@ -22,7 +22,6 @@ pub(crate) const VALID_DAYS: u32 = 365;
 pub enum San {
     /// A host name. It may begin with `*.`.
     Dns(String),
-    /// An address.
     Ip(IpAddr),
 }
 

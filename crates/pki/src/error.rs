@@ -3,7 +3,7 @@
 /// Why something could not be read, signed or generated. Messages never contain keys.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PkiError {
-    /// The text contains no PEM block with the wanted label.
+    /// The text contains no PEM block with the desired label.
     #[error("the {what} has no PEM block {desired:?}; store the {what} in PEM format")]
     Missing {
         /// Which text, as users call it.
@@ -27,7 +27,7 @@ pub enum PkiError {
         "the certificate of {subject:?} is not a CA certificate (CA is not set in its basic constraints)"
     )]
     NotACa {
-        /// Its subject.
+        /// The certificate's subject as text.
         subject: String,
     },
     /// The private key belongs to something else.
@@ -57,7 +57,6 @@ pub enum PkiError {
     /// A certificate cannot contain this name.
     #[error("a certificate cannot contain {name:?} as {place}")]
     BadName {
-        /// The name.
         name: String,
         /// What it should be in the certificate.
         place: &'static str,

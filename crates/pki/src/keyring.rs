@@ -35,13 +35,13 @@ impl KeyringFact {
         self.names.first().map_or(Keyring::PLAIN, String::as_str)
     }
 
-    /// Whether an API server with this stamp has every key that may have written.
+    /// Whether an API server with this fingerprint has every key that may have written.
     pub fn is_readable_with(&self, fingerprint: &str) -> bool {
         let mut used = self.names.iter().filter(|name| Some(*name) != self.incoming.as_ref());
         used.all(|name| fingerprint.split(',').any(|it| it == name))
     }
 
-    /// Whether an API server with this stamp and one with this keyring can read each other's writes.
+    /// Whether an API server with this fingerprint and one with this keyring can read each other's writes.
     pub fn agrees_with(&self, fingerprint: &str) -> bool {
         fingerprint.split(',').take(1).all(|writer| self.has(writer))
             && fingerprint.split(',').any(|it| it == self.writer())
@@ -71,7 +71,7 @@ impl Keyring {
     pub const CONFIG: &str = "keyring.json";
     /// The entry with the state of the rotation.
     pub const ROTATION: &str = "rotation.json";
-    /// The name for no encryption, and the stamp of an API server without a keyring.
+    /// The name for no encryption, and the fingerprint of an API server without a keyring.
     pub const PLAIN: &str = "identity";
 
     /// The most keys that are read. Each rotation adds one, and a restore adds those of its Snapshot.

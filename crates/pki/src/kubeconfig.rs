@@ -34,7 +34,7 @@ pub enum Credentials {
     Certificate {
         /// The certificate in PEM format.
         certificate: Vec<u8>,
-        /// Its private key in PEM format.
+        /// The client's private key in PEM format.
         key: SecretBytes,
     },
     /// A bearer token.

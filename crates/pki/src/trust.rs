@@ -104,7 +104,7 @@ mod tests {
 
     use super::*;
 
-    /// It is valid from the tenth to the twentieth day after the epoch.
+    /// The certificate is valid from the tenth to the twentieth day after the epoch.
     fn self_signed(usages: &[ExtendedKeyUsagePurpose]) -> CertificateDer<'static> {
         let mut params = CertificateParams::new(["store.test".to_owned()]).unwrap();
         (params.not_before, params.not_after) = (date_time_ymd(1970, 1, 11), date_time_ymd(1970, 1, 21));

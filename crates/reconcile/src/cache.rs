@@ -33,7 +33,6 @@ use index::Index;
 /// Which objects a cache contains.
 #[derive(Clone, Debug)]
 pub struct Select {
-    /// The kind.
     pub resource: ApiResource,
     /// The namespaces. If the list is empty, these are all, or the kind is cluster-scoped.
     pub namespaces: Vec<String>,
@@ -48,7 +47,7 @@ pub(crate) enum Listed {
     No(Option<String>),
     /// Not yet, because the API server refuses it.
     Refused(String),
-    /// It has.
+    /// The objects have been listed.
     Yes,
 }
 
@@ -128,12 +127,10 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         self.0.ended.cancel();
     }
 
-    /// The kind.
     pub fn resource(&self) -> &ApiResource {
         &self.0.select.resource
     }
 
-    /// One object.
     pub fn get(&self, key: &Key) -> Option<Arc<Entry<F>>> {
         self.read().by_key().get(key).cloned()
     }
@@ -148,12 +145,12 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         self.look_up(None, index, terms)
     }
 
-    /// The same in one namespace.
+    /// Like `find`, in one namespace.
     pub fn find_in(&self, namespace: &str, index: impl Index<F>, terms: &[&str]) -> Vec<Arc<Entry<F>>> {
         self.look_up(Some(namespace), index, terms)
     }
 
-    /// The same, read from the API server, which has to send the whole namespace.
+    /// Like `find_in`, but read from the API server, which has to send the whole namespace.
     pub(crate) async fn find_live(
         &self,
         namespace: &str,
@@ -336,7 +333,7 @@ pub(crate) trait AnyCache: Send + Sync {
 impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
     fn known(&self, key: &Key, manager: FieldManager, part: Part) -> Option<(String, Option<Digest>)> {
         let Some(entry) = self.get(key) else {
-            // An object that cannot be decoded is not as wanted, so there is no digest that could be equal.
+            // An object that cannot be decoded is not as desired, so there is no digest that could be equal.
             return self.unreadable(key).map(|entry| (entry.version().to_owned(), None));
         };
         Some((entry.version().to_owned(), entry.owned.digest(manager, part).cloned()))

@@ -281,7 +281,7 @@ pub(crate) fn as_json(object: &impl serde::Serialize) -> anyhow::Result<Value> {
     serde_json::to_value(object).context("cannot serialise an object of our own kind")
 }
 
-/// The same as [`status_of`] for an object that is JSON already.
+/// Like [`status_of`], for an object that is JSON already.
 pub(crate) fn into_status(mut object: Value) -> Value {
     object.get_mut("status").map_or_else(|| Value::Object(serde_json::Map::new()), Value::take)
 }

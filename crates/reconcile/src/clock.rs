@@ -16,7 +16,6 @@ pub fn instant() -> Instant {
     Instant::now()
 }
 
-/// Sleeps.
 #[allow(clippy::disallowed_methods)]
 pub async fn sleep(how_long: Duration) {
     tokio::time::sleep(how_long).await;

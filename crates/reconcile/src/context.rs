@@ -60,7 +60,7 @@ struct Inner {
     /// The number of controllers that have begun.
     running: watch::Sender<usize>,
     caches: Mutex<Vec<Registered>>,
-    /// The same caches with their types.
+    /// The caches with their types.
     typed: Mutex<HashMap<CacheName, Box<dyn Any + Send>>>,
     /// The controllers that have not begun.
     controllers: Mutex<Vec<(&'static str, Needs)>>,
@@ -190,7 +190,6 @@ impl Context {
         &self.0.scope
     }
 
-    /// The metrics.
     pub fn metrics(&self) -> &Metrics {
         &self.0.metrics
     }
@@ -294,7 +293,7 @@ impl Context {
         self.cache_in(self.0.scope.namespaces.clone(), resource, labels, reduce)
     }
 
-    /// The same for a cluster-scoped kind, or for all namespaces whatever the scope of this process is.
+    /// Like `cache`, for a cluster-scoped kind, or for all namespaces whatever the scope of this process is.
     pub fn cluster_cache<F: Clone + Send + Sync + 'static>(
         &self,
         resource: ApiResource,
@@ -372,7 +371,7 @@ impl Context {
         self.0.clusters.borrow().clone()
     }
 
-    /// The same, for waiting until they are watched.
+    /// Like `clusters`, for waiting until they are watched.
     pub(crate) fn clusters_when_watched(&self) -> watch::Receiver<Option<Cache<bool>>> {
         self.0.clusters.subscribe()
     }
@@ -419,7 +418,7 @@ impl Context {
         }
     }
 
-    /// The same, but does not wait for caches that the API server refuses to fill.
+    /// Like `synced`, but does not wait for caches that the API server refuses to fill.
     pub async fn synced_or_refused(&self) {
         let caches: Vec<_> = lock(&self.1).iter().map(|cache| cache.listed()).collect();
         for mut listed in caches {
@@ -452,7 +451,7 @@ impl Context {
 /// A kind that could not be listed yet.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Missing {
-    /// Its plural and group, as in `kubectl get`.
+    /// The kind's plural and group, as in `kubectl get`.
     pub resource: String,
     /// Why the last attempt has failed.
     pub why: Option<String>,

@@ -70,7 +70,7 @@ pub trait Controller: Send + Sync + 'static {
     /// How the driver derives the conditions `Reconciling` and `Stalled`.
     const SUMMARY: Summary = Summary::NONE;
 
-    /// Whether the driver reports a pause in the condition `Paused`, and other obstacles in conditions too. It must not
+    /// Whether the driver reports a pause in the condition `Paused`, and other blockers in conditions too. It must not
     /// if the status of this kind belongs to another controller.
     const REPORTS_PAUSE: bool = true;
     /// Whether the status of a plan describes its step. It is then also written after each disruptive step, because the
@@ -137,11 +137,10 @@ pub enum Reads {
 /// One reconcile of one object.
 #[derive(Clone, Debug)]
 pub struct Reconcile<K> {
-    /// Namespace and name.
     pub key: Key,
     /// The object, from the cache or just read.
     pub object: Arc<K>,
-    /// Its validation errors. What follows from them is a decision of the controller.
+    /// The object's validation errors. What follows from them is a decision of the controller.
     pub errors: Vec<ValidationError>,
     /// Where reads come from.
     pub reads: Reads,
@@ -153,7 +152,7 @@ pub struct Reconcile<K> {
 }
 
 impl<K> Reconcile<K> {
-    /// The same reconcile, with writes that go to the cluster of this context.
+    /// This reconcile, with writes that go to the cluster of `context`.
     #[must_use]
     pub fn in_cluster(&self, context: &Context) -> Self
     where
@@ -190,7 +189,7 @@ impl<K> Reconcile<K> {
         self.writer.refusal(object).await
     }
 
-    /// The same for its creation, even if an object of its name exists now.
+    /// Why the API server would refuse to create this object, even if an object of its name exists now.
     pub async fn refusal_of_creation(
         &self,
         object: &kube::api::DynamicObject,
@@ -220,7 +219,7 @@ impl<K> Reconcile<K> {
         self.writer.delete(what, uid, None).await
     }
 
-    /// The same for a pod, without waiting for its kubelet to confirm that it has stopped.
+    /// Like `delete`, for a pod, without waiting for its kubelet to confirm that it has stopped.
     pub async fn force_delete(&self, what: &crate::ObjectId, uid: &str) -> anyhow::Result<bool> {
         self.writer.delete_with(kube::api::DeleteParams::background().grace_period(0), what, uid, None).await
     }

@@ -75,9 +75,9 @@ pub(crate) struct Memory {
     uid: String,
     /// The number of reconciles that have failed since the last one that has not.
     pub(crate) failures: u32,
-    /// The same for decisions that were based on outdated caches.
+    /// The number of consecutive decisions that were based on outdated caches.
     pub(crate) outdated: u32,
-    /// The same for guarded writes that have met a conflict.
+    /// The number of consecutive reconciles whose guarded writes have met a conflict.
     pub(crate) conflicts: u32,
     applied: Applied,
     pub(crate) progress: Progress,

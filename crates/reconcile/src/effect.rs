@@ -16,8 +16,8 @@ pub enum Effect<Action = Infallible> {
     /// Server-side apply with the field manager of the controller. It is not sent if it would change nothing.
     /// An object with a `metadata.uid` is not created if it does not exist.
     Apply(Box<DynamicObject>),
-    /// The same with another field manager, for fields that are added and removed independently of the others, such as
-    /// labels that a user wants on generated objects.
+    /// Like `Apply`, with another field manager, for fields that are added and removed independently of the others,
+    /// such as labels that a user wants on generated objects.
     ApplyAs(FieldManager, Box<DynamicObject>),
     /// Server-side apply of the subresource `status` of an object that another controller owns.
     ApplyStatus(Box<DynamicObject>),
@@ -26,23 +26,21 @@ pub enum Effect<Action = Infallible> {
     Create(Box<DynamicObject>),
     /// Deletes an object. If it is gone already, that is no failure.
     Delete {
-        /// Which object.
         what: ObjectId,
         /// The uid that was observed. Another object with the same name is left alone.
         uid: String,
     },
     /// Deletes an object, unless somebody has changed it since it was read. Then the reconcile is repeated.
     DeleteUnchanged {
-        /// Which object.
         what: ObjectId,
         /// The uid that was observed.
         uid: String,
         /// The `resourceVersion` that was observed.
         version: String,
     },
-    /// The same, but the objects that it owns stay. It exists until garbage collection has made them independent.
+    /// Like `DeleteUnchanged`, but the objects that it owns stay. It exists until garbage collection has made them
+    /// independent.
     Orphan {
-        /// Which object.
         what: ObjectId,
         /// The uid that was observed.
         uid: String,
@@ -52,21 +50,17 @@ pub enum Effect<Action = Infallible> {
     /// Merge patch, for what a server-side apply cannot do: to remove fields of other field managers, or to change an
     /// object only if nobody else has changed it. If the object is gone already, that is no failure.
     Patch {
-        /// Which object.
         what: ObjectId,
         /// What must still be true of it.
         guard: Guard,
-        /// The patch.
         patch: Value,
     },
-    /// The same for the subresource `status`.
+    /// Like `Patch`, for the subresource `status`.
     PatchStatus {
-        /// Which object.
         what: ObjectId,
         /// The `resourceVersion` that it must still have. The API server ignores a uid in a patch of the status of a
         /// custom resource.
         version: String,
-        /// The patch.
         patch: Value,
     },
     /// Adds the finalizer of the controller to the object of this reconcile.
@@ -92,21 +86,19 @@ impl<Action> Effect<Action> {
 /// What must be true of an object, otherwise a patch does not change it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Guard {
-    /// It has this uid. Another object with the same name is left alone.
+    /// The object has this uid. Another object with the same name is left alone.
     Uid(String),
-    /// It has this `resourceVersion`. If somebody has changed it since it was read, that is no failure, but the
+    /// The object has this `resourceVersion`. If somebody has changed it since it was read, that is no failure, but the
     /// reconcile is repeated.
     Version(String),
 }
 
-/// Which object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectId {
-    /// Its kind, with the plural that the API paths use.
+    /// The object's kind, with the plural that the API paths use.
     pub resource: ApiResource,
-    /// Its namespace; `None` for a cluster-scoped object.
+    /// The object's namespace; `None` for a cluster-scoped object.
     pub namespace: Option<String>,
-    /// Its name.
     pub name: String,
 }
 
@@ -149,11 +141,8 @@ impl Requeue {
 /// The status of a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConditionStatus {
-    /// `True`
     True,
-    /// `False`
     False,
-    /// `Unknown`
     Unknown,
 }
 
@@ -179,7 +168,6 @@ impl From<bool> for ConditionStatus {
 pub struct Condition {
     /// `Available`, `Ready` ...
     pub type_: &'static str,
-    /// Its status.
     pub status: ConditionStatus,
     /// One CamelCase word, never empty.
     pub reason: String,
@@ -188,7 +176,6 @@ pub struct Condition {
 }
 
 impl Condition {
-    /// A condition.
     pub fn new(
         type_: &'static str,
         status: impl Into<ConditionStatus>,
@@ -234,7 +221,7 @@ pub enum PublishWhen {
 /// One event for `kubectl describe`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// Whether its type is Warning; otherwise it is Normal.
+    /// Whether the event's type is Warning; otherwise it is Normal.
     pub warning: bool,
     /// One CamelCase word.
     pub reason: String,

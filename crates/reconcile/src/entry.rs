@@ -14,14 +14,11 @@ use crate::pairs::Pairs;
 /// Namespace and name. The namespace of a cluster-scoped object is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub struct Key {
-    /// The namespace.
     pub namespace: String,
-    /// The name.
     pub name: String,
 }
 
 impl Key {
-    /// A key.
     pub fn new(namespace: impl Into<String>, name: impl Into<String>) -> Self {
         Self { namespace: namespace.into(), name: name.into() }
     }
@@ -46,7 +43,7 @@ impl fmt::Display for Key {
 #[derive(Clone, Debug)]
 pub struct Entry<F> {
     meta: Meta,
-    /// Its part of the limit for the objects of another cluster.
+    /// The object's part of the limit for the objects of another cluster.
     pub(crate) share: Option<Arc<Share>>,
     /// What the field managers of k0smotron own in it.
     pub owned: Owned,
@@ -91,7 +88,7 @@ impl<F> Entry<F> {
         Self { meta, share: None, owned, fact }
     }
 
-    /// The same entry with another fact.
+    /// This entry with another fact.
     pub fn with_fact<G>(self, fact: G) -> Entry<G> {
         Entry { meta: self.meta, share: self.share, owned: self.owned, fact }
     }
@@ -115,32 +112,28 @@ impl<F> Entry<F> {
         }
     }
 
-    /// Namespace and name.
     pub fn key(&self) -> Key {
         Key::new(self.namespace(), self.name())
     }
 
-    /// Its namespace, which is empty if it is cluster-scoped.
+    /// The object's namespace, which is empty if it is cluster-scoped.
     pub fn namespace(&self) -> &str {
         &self.meta.namespace
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.meta.name
     }
 
-    /// Its uid.
     pub fn uid(&self) -> &str {
         &self.meta.uid
     }
 
-    /// Its `resourceVersion`.
+    /// The object's `resourceVersion`.
     pub fn version(&self) -> &str {
         &self.meta.version
     }
 
-    /// Its generation.
     pub fn generation(&self) -> Option<i64> {
         self.meta.generation
     }
@@ -150,7 +143,6 @@ impl<F> Entry<F> {
         self.meta.created
     }
 
-    /// Its labels.
     pub fn labels(&self) -> &Pairs {
         &self.meta.labels
     }
@@ -160,7 +152,6 @@ impl<F> Entry<F> {
         self.labels().get(key)
     }
 
-    /// Its annotations.
     pub fn annotations(&self) -> &Pairs {
         &self.meta.annotations
     }
@@ -170,12 +161,10 @@ impl<F> Entry<F> {
         self.annotations().get(key)
     }
 
-    /// Its owner references.
     pub fn owners(&self) -> &[OwnerReference] {
         &self.meta.owners
     }
 
-    /// Whether it is being deleted.
     pub fn deleting(&self) -> bool {
         self.meta.deleted.is_some()
     }
@@ -197,7 +186,6 @@ impl<F> Entry<F> {
 /// An object before and after a change.
 #[derive(Clone, Debug)]
 pub struct Change<F> {
-    /// Which object.
     pub key: Key,
     /// The object before; `None` if it is new.
     pub before: Option<Arc<Entry<F>>>,

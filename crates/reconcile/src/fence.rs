@@ -34,7 +34,6 @@ impl Fence {
         self.set(deadline.map_or(Until::Closed, Until::Then));
     }
 
-    /// Closes the fence.
     pub fn close(&self) {
         self.set(Until::Closed);
     }

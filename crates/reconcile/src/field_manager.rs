@@ -21,7 +21,6 @@ impl FieldManager {
         Self(name)
     }
 
-    /// Its name.
     pub const fn name(self) -> &'static str {
         self.0
     }

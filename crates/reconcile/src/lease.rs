@@ -49,9 +49,9 @@ pub struct LeaseOptions {
 /// How far a process has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
-    /// It has not read the Lease yet.
+    /// The process has not read the Lease yet.
     Unknown,
-    /// It has read the Lease, and waits until it may lead.
+    /// The process has read the Lease, and waits until it may lead.
     StandsBy,
     Leads,
 }

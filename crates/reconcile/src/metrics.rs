@@ -242,7 +242,6 @@ impl Metrics {
         all
     }
 
-    /// Registers a metric.
     pub fn register(&self, name: &str, help: &str, metric: impl Metric) {
         self.registry().register(name, help, Described(metric));
     }

@@ -47,7 +47,6 @@ pub async fn read_secret(client: &Client, namespace: &str, name: &str) -> anyhow
 /// A kind that holds values by key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holder {
-    /// A Secret.
     Secret,
     /// A ConfigMap, with `data` and `binaryData`.
     ConfigMap,

@@ -24,11 +24,11 @@ const CHANGES_KEPT: usize = 512;
 pub enum Served<F> {
     /// Nothing yet.
     Pending,
-    /// Its CRD is not installed.
+    /// The kind's CRD is not installed.
     No,
-    /// It cannot be watched. The text says why.
+    /// The kind cannot be watched. The text says why.
     Unknown(String),
-    /// Its objects, in the newest version that is served.
+    /// The kind's objects, in the newest version that is served.
     Yes(Cache<F>),
 }
 
@@ -56,7 +56,8 @@ impl<F: Clone + Send + Sync + 'static> OptionalKind<F> {
         Self::start(context, kind, labels, reduce, false)
     }
 
-    /// The same for a kind that has a controller. That keeps the cache, which therefore outlives a deletion of the CRD.
+    /// Like `watch`, for a kind that has a controller. That keeps the cache, which therefore outlives a deletion of the
+    /// CRD.
     pub fn watch_own(
         context: &Context,
         kind: (&'static str, &'static str, &'static str),
@@ -119,7 +120,7 @@ impl<F: Clone + Send + Sync + 'static> OptionalKind<F> {
         }
     }
 
-    /// The same as [`Self::now`], after the first lists if these are still under way.
+    /// Like [`Self::now`], but after the first lists if these are still under way.
     pub async fn listed(&self) -> Served<F> {
         if matches!(self.now(), Served::Pending) {
             let mut served = self.served.clone();

@@ -47,7 +47,7 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
     cluster_api::shortened(&shown, MOST)
 }
 
-/// The same for several lines. A private key extends over many of them.
+/// Like `redact`, for several lines. A private key extends over many of them.
 pub fn redact_lines(text: &str, secrets: &[&str]) -> String {
     let edge = |line: &&str| line.contains("PRIVATE KEY-----");
     // If the first of these lines is the end of a key, the text begins inside that key.

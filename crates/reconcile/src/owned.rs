@@ -1,7 +1,7 @@
 //! Finds out without a request whether an apply would change anything.
 //!
 //! `managedFields` lists the fields that a field manager set with its last server-side apply. Their values in the live
-//! object are what was applied, unless somebody has changed them since. So if their digest is the one of the wanted
+//! object are what was applied, unless somebody has changed them since. So if their digest is the one of the desired
 //! object, applying it again would change nothing.
 //!
 //! That fails for an object that the API server stores in another form than it was sent: with defaults inside a list, or
@@ -17,7 +17,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::field_manager::FieldManager;
 
-/// That annotation. It is empty in both forms.
+/// Annotation of an object that the API server stores in another form than it was sent: the digests of both forms. The
+/// annotation itself is empty in both forms.
 pub const STORED_FORM: &str = "k0smotron.io/stored-form";
 
 /// Marks an object that the API server may store in another form, because users have written parts of it. Each apply
@@ -46,7 +47,6 @@ impl fmt::Debug for Digest {
 pub(crate) enum Part {
     /// Everything but the status.
     Main,
-    /// The status.
     Status,
 }
 

@@ -9,15 +9,15 @@ use crate::effect::{Effect, Guard, ObjectId};
 /// How the owner references of an object relate to the one that it should have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tie {
-    /// It has that reference.
+    /// The object has the desired owner reference.
     Current,
-    /// It names that owner, but with another API version, or not as the controller that it should be.
+    /// The object names that owner, but with another API version, or not as the controller that it should be.
     Outdated,
-    /// It names neither that owner nor a controller. Only its name and labels can tell whose it is.
+    /// The object names neither that owner nor a controller. Only its name and labels can tell whose it is.
     Lost,
-    /// It belongs to a deleted owner of the same name, so garbage collection is about to delete it.
+    /// The object belongs to a deleted owner of the same name, so garbage collection is about to delete it.
     Predecessor,
-    /// It has another controller.
+    /// The object has another controller.
     Foreign,
 }
 

@@ -35,7 +35,7 @@ impl Pairs {
         })
     }
 
-    /// The same as a map that can be changed.
+    /// The pairs as a map that can be changed.
     pub fn to_map(&self) -> BTreeMap<String, String> {
         self.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
     }

@@ -8,15 +8,15 @@ const HOPEFUL_FAILURES: u32 = 3;
 /// What the driver knows about the work on an object. The numbers are the generation that it knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// It was created while the controller ran, and has had no reconcile.
+    /// The object was created while the controller ran, and has had no reconcile.
     #[default]
     New,
-    /// It existed when the controller started, and has had no reconcile. A change is no reason for a repair yet,
-    /// because it may be a late trigger from the first lists, which concern all objects.
+    /// The object existed when the controller started, and has had no reconcile. A change is no reason for a repair
+    /// yet, because it may be a late trigger from the first lists, which concern all objects.
     Found,
-    /// Its last reconcile has written something, failed, or waits.
+    /// The object's last reconcile has written something, failed, or waits.
     Begun(Option<i64>),
-    /// Its last reconcile had nothing to do.
+    /// The object's last reconcile had nothing to do.
     Settled(Option<i64>),
 }
 

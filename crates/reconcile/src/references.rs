@@ -18,9 +18,7 @@ pub struct Reference<'a> {
     pub field: String,
     /// The kind of the object.
     pub kind: Holder,
-    /// Its name.
     pub name: &'a str,
-    /// The key.
     pub key: &'a str,
 }
 

@@ -151,7 +151,7 @@ struct Cut {
     times: usize,
     /// The path to the last place, beginning with the innermost name.
     path: Vec<String>,
-    /// That place was too large, and not too deep.
+    /// The place that was cut was too large, and not too deep.
     too_large: bool,
     /// The values so far in the field that is being read.
     values: usize,

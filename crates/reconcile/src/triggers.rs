@@ -13,7 +13,7 @@ use crate::referred::{Changed, Referred};
 /// The objects that must be reconciled.
 #[derive(Debug)]
 pub enum Triggered {
-    /// Those with these keys.
+    /// The objects with these keys.
     These(Vec<Key>),
     /// Changes were missed.
     All,
@@ -168,7 +168,7 @@ impl Triggers {
         receiver
     }
 
-    /// The same for watches that begin while the controller runs. It gets the receiver as a [`Triggers::signal`].
+    /// Like `start`, for watches that begin while the controller runs. It gets the receiver as a [`Triggers::signal`].
     pub fn send_to<K: Resource<DynamicType = ()>>(self, context: &Context, sender: &Sender) {
         for start in self.0 {
             start(context, &K::group(&()), &K::kind(&()), sender.clone());

@@ -41,7 +41,7 @@ pub(crate) struct Writer {
 /// What the writes of former reconciles have shown.
 #[derive(Default)]
 pub(crate) struct Applied {
-    /// The wanted state of each object when it was last as wanted. If it is not, although the same is still wanted,
+    /// The desired state of each object when it was last as desired. If it is not, although the same is still desired,
     /// somebody else has changed the object. Only hashes are kept, because there are many objects.
     states: BTreeMap<u64, u64>,
     /// An object that had to be new existed already.

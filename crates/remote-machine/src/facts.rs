@@ -29,9 +29,9 @@ pub struct CleanUpFacts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// It runs the control plane.
+    /// The host runs the control plane.
     Controller,
-    /// It runs pods.
+    /// The host runs pods.
     Worker,
 }
 
@@ -54,7 +54,7 @@ impl Role {
         }
     }
 
-    /// Its name, as k0s writes it.
+    /// The role's name, as k0s writes it.
     pub fn name(self) -> &'static str {
         match self {
             Self::Controller => "controller",

@@ -53,7 +53,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Those that are due to what the Secrets with the keys contain.
+    /// The reasons that are due to what the Secrets with the keys contain.
     pub(crate) const OF_KEYS: [Self; 5] = [
         Self::AuthFailed,
         Self::HostKeyMismatch,
@@ -89,7 +89,7 @@ impl Reason {
         }
     }
 
-    /// Its name in conditions and events.
+    /// The reason's name in conditions and events.
     pub fn name(self) -> &'static str {
         self.of_condition().name
     }
@@ -99,14 +99,12 @@ impl Reason {
 /// looks like a secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The reason.
     pub reason: Reason,
     /// Cause and remedy.
     pub message: String,
 }
 
 impl Failure {
-    /// A failure.
     pub fn new(reason: Reason, message: impl Into<String>) -> Self {
         Self { reason, message: message.into() }
     }

@@ -16,7 +16,6 @@ use tokio_util::sync::CancellationToken;
 use crate::failure::Failure;
 use crate::host::{HostFacts, Probed, Progress};
 
-/// Kinds of tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Work {
     /// Ask the host for its SSH host key.
@@ -38,44 +37,41 @@ pub enum Work {
 /// How far a task is, or how it has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
-    /// It is in progress.
+    /// The task is in progress.
     Running {
         /// How far it is, as the status shows it.
         phase: String,
         /// The number of the command that runs, from 1; 0 before the first.
         step: usize,
     },
-    /// It failed.
+    /// The task failed.
     Failed {
-        /// Why.
+        /// Why the task failed.
         failure: Failure,
-        /// When.
         at: Timestamp,
     },
     /// The host has shown its host key.
     Learned {
-        /// Its fingerprint.
+        /// The host key's fingerprint (`SHA256:...`).
         fingerprint: String,
     },
     /// The login has succeeded, and the user may do what a bootstrap needs.
     LoggedIn,
     /// The host is bootstrapped.
     Provisioned {
-        /// What it is.
+        /// The facts about the host.
         host: HostFacts,
     },
     /// The host can be adopted.
     Probed {
-        /// What it runs.
+        /// What the host runs.
         found: Box<Probed>,
-        /// When.
         at: Timestamp,
     },
     /// The host was asked about its k0s service.
     Checked {
         /// Why that fails; `None` if it does not, or if the host did not answer.
         failure: Option<String>,
-        /// When.
         at: Timestamp,
         /// What a pending update has asked for.
         #[serde(default)]
@@ -83,7 +79,7 @@ pub enum State {
     },
     /// A restart of k0s has ended.
     Restarted {
-        /// How.
+        /// How the restart has ended.
         answer: api::records::restart::Answer,
     },
     /// The host is clean.
@@ -97,9 +93,9 @@ pub enum State {
     NamespaceDeleted,
     /// The host belongs to somebody else, so nothing was done there.
     NotOurs {
-        /// To whom.
+        /// Why the host is left alone: to whom it belongs.
         why: String,
-        /// It has the mark of another owner, or k0s or its data is there.
+        /// The host has the mark of another owner, or k0s or its data is there.
         #[serde(default)]
         in_use: bool,
     },
@@ -110,7 +106,6 @@ pub enum State {
 pub struct Task {
     /// The uid of the RemoteMachine.
     pub uid: String,
-    /// What is done.
     pub work: Work,
     /// Digest of what it was started with. With another input it counts as another task.
     pub input: String,
@@ -128,7 +123,6 @@ pub struct Task {
 /// A run of bootstrap commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
-    /// Its id.
     pub id: String,
     /// How many commands it has.
     pub steps: usize,
@@ -147,7 +141,6 @@ struct Table {
     started: u64,
 }
 
-/// All tasks.
 pub(crate) struct Tasks {
     table: Mutex<Table>,
     permits: Arc<Semaphore>,

@@ -22,7 +22,7 @@ pub struct Request {
 #[serde(rename_all = "camelCase")]
 struct Objects {
     machine_set: WithSpec<Template<MachineSpec>>,
-    /// That of another provider may have any form.
+    /// The template of another provider may have any form.
     bootstrap_config_template: Option<Box<serde_json::value::RawValue>>,
 }
 

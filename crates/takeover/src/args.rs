@@ -4,8 +4,8 @@ use api::defaults::HostSpec;
 use api::worker_config::Platform;
 use k0s::Word;
 
-/// On a Cluster API Cluster: `true` if a shell reads the arguments of configs that do not set `shellExpansion`. It is
-/// not a field, because a changed spec would replace the Machines.
+/// Annotation on a Cluster API Cluster: `true` if a shell reads the arguments of configs that do not set
+/// `shellExpansion`. It is not a field, because a changed spec would replace the Machines.
 pub const MARK: &str = "k0smotron.io/shell-arguments";
 
 /// Both implementations join its values themselves.

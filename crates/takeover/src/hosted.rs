@@ -56,7 +56,7 @@ impl TakeOverRecord {
         serde_json::from_str(text).ok()
     }
 
-    /// The reverse.
+    /// The record as the value of its annotation.
     pub fn text(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }

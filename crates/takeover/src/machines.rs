@@ -7,7 +7,7 @@ use cluster_api::Machine;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};
 
-/// On a K0sControlPlane, by users: take it over in the middle of a change, and finish that.
+/// Annotation of a K0sControlPlane, by users: with `true`, take it over in the middle of a change, and finish that change.
 pub const FORCE: &str = "k0smotron.io/take-over-now";
 /// The `k0sConfigSpec` from which a Machine was created. Go compares it, so a take-over never rewrites it.
 pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";

@@ -7,7 +7,7 @@ use api::records::TUNNEL_MANIFEST;
 use cluster_api::ApiEndpoint;
 use serde::{Deserialize, Serialize};
 
-/// On the Secret with the token: [`Kept`] as JSON.
+/// Annotation on the Secret with the token: [`Kept`] as JSON.
 pub const KEPT: &str = "k0smotron.io/kept-tunnel";
 
 /// Whether the token Secret of a running tunnel, which has these keys, is Go's.

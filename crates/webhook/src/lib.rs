@@ -33,9 +33,7 @@ pub use trust::OwnCertificate;
 /// The Service through which the API server calls.
 #[derive(Clone, Debug)]
 pub struct Service {
-    /// Its namespace.
     pub namespace: String,
-    /// Its name.
     pub name: String,
 }
 
@@ -49,7 +47,7 @@ impl Service {
 /// Where the serving certificate comes from.
 #[derive(Clone, Debug)]
 pub enum Source {
-    /// It is self-signed, and this process tells the API server to trust it.
+    /// The certificate is self-signed, and this process tells the API server to trust it.
     Own(OwnCertificate),
     /// Somebody else keeps `tls.crt` and `tls.key` in this directory, and the CA bundles.
     Files(PathBuf),
@@ -64,7 +62,6 @@ pub struct Options {
     pub tls: tls::TlsOptions,
     /// The Service that leads to the address.
     pub service: Service,
-    /// The certificate.
     pub source: Source,
 }
 

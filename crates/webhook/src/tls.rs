@@ -102,12 +102,9 @@ impl Suites {
     }
 }
 
-/// Settings of TLS.
 #[derive(Clone, Debug)]
 pub struct TlsOptions {
-    /// The lowest version.
     pub min_version: MinVersion,
-    /// The suites.
     pub suites: Suites,
 }
 

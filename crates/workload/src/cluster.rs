@@ -41,7 +41,7 @@ struct Inner {
 struct State {
     used: Instant,
     health: Health,
-    /// It has failed, and since then nobody has looked whether its address has changed.
+    /// The cluster has failed, and since then nobody has looked whether its address has changed.
     lost: bool,
     /// A request to it has once failed slowly.
     was_slow: bool,
@@ -49,11 +49,11 @@ struct State {
 
 /// Whether a workload cluster answers.
 enum Health {
-    /// It was not asked yet.
+    /// The cluster was not asked yet.
     Unknown,
-    /// It has answered the last request.
+    /// The cluster has answered the last request.
     Answers,
-    /// It has not.
+    /// The cluster has not answered the last request.
     Fails(Failing),
 }
 
@@ -85,7 +85,7 @@ impl WorkloadCluster {
         &self.0.cluster
     }
 
-    /// Whether that is the same connection.
+    /// Whether `other` is the same connection.
     pub(crate) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
@@ -107,7 +107,7 @@ impl WorkloadCluster {
         Arc::strong_count(&self.0) == 1 && !state.was_slow && !matches!(state.health, Health::Fails(_))
     }
 
-    /// Whether it does not answer, and takes long to fail.
+    /// Whether the cluster does not answer, and takes long to fail.
     pub(crate) fn is_slow(&self) -> bool {
         matches!(&self.state().health, Health::Fails(failing) if failing.slow)
     }
@@ -122,7 +122,7 @@ impl WorkloadCluster {
         self.state().lost = true;
     }
 
-    /// Whether it has failed since the last call of this function. Then its address may have changed.
+    /// Whether the cluster has failed since the last call of this function. Then its address may have changed.
     pub(crate) fn was_lost(&self) -> bool {
         std::mem::take(&mut self.state().lost)
     }
@@ -233,7 +233,7 @@ impl WorkloadCluster {
         found.await.map(|it| it.git_version)
     }
 
-    /// Its Nodes, read now. To wait for a change, use [`crate::WorkloadClusters::follow_nodes`].
+    /// The cluster's Nodes, read now. To wait for a change, use [`crate::WorkloadClusters::follow_nodes`].
     pub async fn nodes(&self) -> Reach<Vec<NodeFact>> {
         let found = self.ask("list the nodes", |client| async move {
             let api = Api::<Node>::all(client);

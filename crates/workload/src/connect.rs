@@ -25,7 +25,7 @@ pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Resul
     by_way(kubeconfig::config(kubeconfig).await?, way, LARGEST_ANSWER, fence)
 }
 
-/// The same from a kubeconfig that has been read, with a limit for the size of answers.
+/// Like `client`, from a kubeconfig that has been read, with a limit for the size of answers.
 pub(crate) fn by_way(
     mut config: Config,
     way: &Way,

@@ -88,7 +88,7 @@ impl<T: Followed> Watches<T> {
         }
     }
 
-    /// Whether that cluster is watched.
+    /// Whether the given cluster is watched.
     pub(crate) fn is_watched(&self, cluster: &Key) -> bool {
         self.all().contains_key(cluster)
     }

@@ -27,7 +27,7 @@ const LONGEST_SUBJECT: usize = 128;
 pub enum Handshake {
     /// The certificate is signed by the CA of the cluster.
     Passed,
-    /// It is somebody else's, and has this subject.
+    /// The certificate is somebody else's, and has this subject.
     Foreign(String),
     /// A connection was accepted, but no certificate was shown.
     Broken,
@@ -42,7 +42,7 @@ pub async fn handshake(host: &str, port: u16, ca: &[u8]) -> anyhow::Result<Hands
     over(Box::pin(crate::proxy::dial(host, port, ca)), host, &roots).await
 }
 
-/// The same over this connection, with the CA's certificates in DER.
+/// Like `handshake`, over this connection, with the CA's certificates in DER.
 pub(crate) async fn over(
     connect: impl Future<Output = anyhow::Result<Box<dyn crate::proxy::Stream>>>,
     host: &str,

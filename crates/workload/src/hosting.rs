@@ -32,7 +32,7 @@ pub struct HostingAccess {
 /// Why a hosting cluster cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProbeFailure {
-    /// It does not answer, or does not accept the credentials.
+    /// The hosting cluster does not answer, or does not accept the credentials.
     Unreachable(String),
     /// The user of the kubeconfig lacks a right.
     Forbidden(String),

@@ -11,11 +11,11 @@ use kube::config::Kubeconfig;
 /// Why a kubeconfig cannot be used. The message never contains credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KubeconfigError {
-    /// It is not a kubeconfig.
+    /// The text is not a kubeconfig.
     Unreadable,
-    /// It contains something that is not allowed.
+    /// The kubeconfig contains something that is not allowed.
     Refused(&'static str),
-    /// It is incomplete or contains invalid values.
+    /// The kubeconfig is incomplete or contains invalid values.
     Unusable(String),
 }
 

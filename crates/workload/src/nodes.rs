@@ -21,25 +21,20 @@ use crate::reach::Reach;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct NodeFact {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
     /// `spec.providerID`, if set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider_id: Option<String>,
-    /// Its labels.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: BTreeMap<String, String>,
-    /// Its addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<NodeAddress>,
     /// The version of its kubelet.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub kubelet_version: String,
-    /// Its condition `Ready` is `True`.
+    /// The Node's condition `Ready` is `True`.
     pub ready: bool,
-    /// It is being deleted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
 }
@@ -51,7 +46,6 @@ pub struct NodeAddress {
     /// `InternalIP`, `ExternalIP`, `Hostname` ...
     #[serde(rename = "type")]
     pub type_: String,
-    /// The address.
     pub address: String,
 }
 

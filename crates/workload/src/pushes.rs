@@ -18,7 +18,6 @@ pub struct PushFailure {
     pub digest: String,
     /// The workload cluster answered that the configuration is invalid.
     pub refused: bool,
-    /// Why it failed.
     pub message: String,
     /// How often it has failed.
     pub times: u32,

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// An answer, or why there is none. That is not an error, because a reconcile goes on with what it knows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reach<T> {
-    /// The answer.
     Yes(T),
     /// Why there is none, as the message of a condition.
     No(String),

@@ -31,7 +31,7 @@ struct Inner {
 struct Index {
     /// The Secrets that a cluster refers to.
     secrets: HashMap<Key, Vec<Key>>,
-    /// The same as pairs of Secret and cluster.
+    /// The references as pairs of Secret and cluster.
     pairs: BTreeSet<(Key, Key)>,
 }
 
@@ -56,7 +56,7 @@ impl References {
         );
     }
 
-    /// The same for Secrets in any namespace.
+    /// Like `follow`, for Secrets in any namespace.
     pub fn follow_anywhere(&self, cluster: &Key, secrets: Vec<Key>) {
         let mut index = self.0.index.lock().unwrap_or_else(PoisonError::into_inner);
         for secret in index.secrets.remove(cluster).unwrap_or_default() {

@@ -14,7 +14,6 @@ use sha2::{Digest, Sha256};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SecretFact {
-    /// Its type.
     pub type_: String,
     /// The digest of each value, by key.
     pub digests: Pairs,

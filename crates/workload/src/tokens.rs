@@ -37,7 +37,7 @@ pub struct TokenSecret {
     pub usages: Vec<String>,
     /// The error with which its controller has given up the join, without passwords.
     pub join_error: Option<String>,
-    /// That controller has no member in etcd.
+    /// The token's controller has no member in etcd.
     pub is_withdrawn: bool,
 }
 
@@ -67,7 +67,7 @@ pub fn new_token(id: &str) -> anyhow::Result<BootstrapToken> {
 /// The result of a creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Made {
-    /// It was created.
+    /// The token was created.
     New,
     /// One of that name existed already, and was not changed.
     Present,
@@ -105,7 +105,7 @@ fn whole_seconds(time: Timestamp) -> String {
 }
 
 impl WorkloadCluster {
-    /// All its tokens.
+    /// All tokens of the cluster.
     pub async fn tokens(&self) -> Reach<Vec<TokenSecret>> {
         let found = self.ask("list the join tokens", |client| async move {
             let of_type = kube::api::ListParams::default().fields("type=bootstrap.kubernetes.io/token");

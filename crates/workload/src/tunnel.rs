@@ -13,7 +13,7 @@ use crate::tokens::KUBE_SYSTEM;
 pub const TUNNEL_CLIENT: &str = "frpc";
 /// The name of the Secret with its credentials.
 pub const TUNNEL_CLIENT_SECRET: &str = "frpc-config";
-/// The label of both. Objects of those names without it belong to somebody else.
+/// Label of the tunnel client's Deployment and Secret: `true`. Objects of those names without it belong to somebody else.
 pub const TUNNEL_CLIENT_LABEL: &str = "k0smotron.io/tunnel-client";
 /// The annotations in which k0s notes what it has applied.
 const APPLIED: [&str; 2] =
@@ -33,9 +33,9 @@ pub struct TunnelClients {
 /// A pod of the client.
 #[derive(Clone, Debug)]
 pub struct TunnelClient {
-    /// Where it runs.
+    /// The Node on which the client runs.
     pub node: String,
-    /// Identifies its settings.
+    /// Identifies the client's settings.
     pub settings: String,
 }
 

@@ -18,7 +18,7 @@ pub enum Way {
     Service {
         /// `<service>.<namespace>.svc`
         host: String,
-        /// Its API port.
+        /// The cluster's API port.
         port: u16,
     },
     /// The API server of one controller, while the load balancer leads to none.

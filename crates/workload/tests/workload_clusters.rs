@@ -159,7 +159,7 @@ async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_as
     };
     tokio::time::timeout(Duration::from_secs(30), answered).await.context("it answers again")?;
 
-    // That it needs patience is remembered, however many other clusters are asked meanwhile.
+    // That it needs a longer timeout is remembered, however many other clusters are asked meanwhile.
     drop(workload);
     for number in 0..40 {
         let other = Key::new("default", format!("other-{number}"));

@@ -5,11 +5,11 @@ use crate::steps::Step;
 /// The state of a step.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum State {
-    /// It has not started.
+    /// The step has not started.
     Waiting,
-    /// It started this many seconds ago, and has this fraction left to compile.
+    /// The step started this many seconds ago, and has this fraction left to compile.
     Running(f64, f64),
-    /// It has finished after this many seconds.
+    /// The step has finished after this many seconds.
     Done(f64),
 }
 

@@ -44,7 +44,6 @@ pub fn prepare(demo: &Path) -> Result<()> {
     Ok(fs::write(folder.join(VERSION), out.stdout)?)
 }
 
-/// Removes the folder.
 pub fn remove() -> Result<()> {
     match fs::remove_dir_all(folder()?) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),

@@ -29,7 +29,6 @@ impl Files {
         Ok(all)
     }
 
-    /// Adds a file.
     pub fn add(&mut self, name: &str, content: impl Into<Vec<u8>>) {
         self.0.insert(name.to_owned(), content.into());
     }
@@ -50,13 +49,13 @@ impl Files {
         self.0.get(name).map(Vec::as_slice).with_context(|| format!("there is no file {name}"))
     }
 
-    /// The same files in a folder.
+    /// These files, moved into a folder.
     #[must_use]
     pub fn below(self, folder: &str) -> Self {
         Self(self.0.into_iter().map(|(name, content)| (format!("{folder}/{name}"), content)).collect())
     }
 
-    /// Those that are not in a folder.
+    /// The files that are not in a folder.
     #[must_use]
     pub fn top_level(mut self) -> Self {
         self.0.retain(|name, _| !name.contains('/'));

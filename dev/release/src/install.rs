@@ -10,7 +10,7 @@ use crate::{Files, REPOSITORY, TAG, source};
 /// A manager program, and the image in which it is published.
 #[derive(Clone, Copy, Debug)]
 pub struct Manager<'a> {
-    /// It must run on this computer.
+    /// The program must run on this computer.
     pub program: &'a Path,
     /// The name with its tag.
     pub image: &'a str,

@@ -16,11 +16,10 @@ use serde_json::{Value, json};
 /// A `k0smotron.io` Cluster as its user wrote it.
 #[derive(Clone, Debug)]
 pub struct GoCluster {
-    /// Its namespace.
     pub namespace: String,
-    /// Its name, which must be short enough to need no hash.
+    /// The cluster's name, which must be short enough to need no hash.
     pub name: String,
-    /// Its v1beta2 spec, without Go's additions.
+    /// The cluster's v1beta2 spec, without Go's additions.
     pub spec: Value,
     labels: Value,
     etcd_members: u64,

@@ -18,7 +18,7 @@ impl GoCluster {
         self.send_to(client, client).await
     }
 
-    /// The same for a spec with `remoteHostCluster`. The namespace must exist in both clusters.
+    /// Like `send`, for a spec with `remoteHostCluster`. The namespace must exist in both clusters.
     pub async fn send_to(&self, management: &Client, hosting: &Client) -> Result<Value> {
         let control_plane = self.control_plane(management).await?;
         let mut written = self.cluster(&self.spec);

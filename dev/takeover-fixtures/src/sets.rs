@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::{GoCluster, merged, text};
 
+/// Annotation of a StatefulSet, by the Go implementation: the digest of what it has applied last.
 pub(crate) const HASH: &str = "k0smotron.io/statefulset-hash";
 const SCRIPT: &str = "k0smotron-entrypoint.sh";
 

@@ -13,7 +13,7 @@ use crate::certificates::{Pair, write_private};
 /// The address of an API server, and a user's certificate for it.
 #[derive(Clone, Debug)]
 pub struct Access {
-    /// Its URL.
+    /// The API server's URL.
     pub server: String,
     /// The certificate of its CA, as PEM.
     pub ca: String,
@@ -48,7 +48,6 @@ impl Access {
         config(Kubeconfig::from_yaml(&self.kubeconfig())?).await
     }
 
-    /// A client.
     pub async fn client(&self) -> Result<kube::Client> {
         Ok(kube::Client::try_from(self.config().await?)?)
     }

@@ -12,9 +12,7 @@ use rcgen::{
 /// A certificate and its key, both as PEM.
 #[derive(Clone, Debug)]
 pub struct Pair {
-    /// The certificate.
     pub certificate: String,
-    /// The private key.
     pub key: String,
 }
 
@@ -86,12 +84,10 @@ impl Ca {
         Self::with_key(name, KeyPair::from_pem(&Pair::read(dir, "ca")?.key)?)
     }
 
-    /// Its certificate.
     pub fn certificate(&self) -> String {
         self.issuer.pem()
     }
 
-    /// Certificate and key.
     pub fn pair(&self) -> Pair {
         Pair { certificate: self.issuer.pem(), key: self.issuer.key().serialize_pem() }
     }

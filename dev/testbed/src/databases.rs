@@ -57,7 +57,7 @@ pub async fn nats(dir: &Path) -> Result<(Guard, String)> {
 /// An etcd that requires client certificates.
 #[derive(Debug)]
 pub struct Etcd {
-    /// Its URL.
+    /// The URL of etcd.
     pub endpoint: String,
     /// The certificate of its CA.
     pub ca: String,
@@ -66,7 +66,6 @@ pub struct Etcd {
     _process: Guard,
 }
 
-/// Starts one.
 pub async fn etcd(dir: &Path) -> Result<Etcd> {
     const PORT: u16 = 22_379;
     let (ca, endpoint) = (Ca::new("shared-etcd")?, format!("https://{NODE_IP}:{PORT}"));

@@ -27,7 +27,8 @@ pub const PACKAGES: [&str; 15] = [
     "iproute2",
 ];
 
-/// These are unpacked into the cache, because apt would remove Docker's `containerd.io` or `busybox` to install them.
+/// These packages are unpacked into the cache, because apt would remove Docker's `containerd.io` or `busybox` to
+/// install them.
 const CONFLICTING: [&str; 3] = ["containerd", "runc", "busybox-static"];
 
 /// Fails if this process does not run as root. Called before anything is built.

@@ -12,12 +12,12 @@ pub fn admit(bridge: &str) -> Result<()> {
     exceptions(&saved(), bridge).iter().try_for_each(|rule| iptables("-I", rule))
 }
 
-/// Removes them.
+/// Removes the rules of a bridge.
 pub fn dismiss(bridge: &str) -> Result<()> {
     rules_of(bridge).iter().try_for_each(|rule| iptables("-D", rule))
 }
 
-/// Those that exist.
+/// The rules that exist for a bridge.
 pub fn rules_of(bridge: &str) -> Vec<String> {
     ours(&saved(), bridge)
 }

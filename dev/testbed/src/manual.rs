@@ -8,13 +8,12 @@ use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 /// A document in Markdown.
 #[derive(Debug, Default)]
 pub struct Page {
-    /// Its path in the repository.
+    /// The page's path in the repository.
     pub path: String,
-    /// All of it.
     pub text: String,
     /// The texts of its headings.
     pub headings: Vec<String>,
-    /// Its fenced code.
+    /// The page's fenced code.
     pub blocks: Vec<Block>,
     /// Where its links lead.
     pub links: Vec<String>,
@@ -27,7 +26,6 @@ pub struct Block {
     pub kind: String,
     /// The last heading before it.
     pub heading: String,
-    /// The code.
     pub text: String,
 }
 
@@ -94,7 +92,7 @@ pub fn ensure_current(path: &str, desired: &str) -> Result<()> {
     Ok(())
 }
 
-/// The same for a page that has the `--help` of a program and of these subcommands.
+/// Like `ensure_current`, for a page that has the `--help` of a program and of these subcommands.
 pub fn ensure_help_is_current(path: &str, title: &str, program: &str, subcommands: &[&str]) -> Result<()> {
     let mut page = format!("{GENERATED}\n\n# {title}\n");
     for words in [&[][..]].into_iter().chain(subcommands.chunks(1)) {

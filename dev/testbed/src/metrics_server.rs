@@ -13,7 +13,7 @@ use crate::{Cluster, Port};
 /// The name of its APIService. Namespaces cannot be deleted while that exists without the server.
 const API_SERVICE: &str = "v1beta1.metrics.k8s.io";
 
-/// It ends when this value is dropped.
+/// The metrics server ends when this value is dropped.
 #[derive(Debug)]
 pub struct MetricsServer<'a> {
     cluster: &'a Cluster,

@@ -11,12 +11,11 @@ use crate::process::{Guard, Lifetime, Program};
 use crate::run::run;
 use crate::tools::{self, Tool};
 
-/// It ends, and its rules are removed, when this value is dropped.
+/// The firewall ends, and its rules are removed, when this value is dropped.
 #[derive(Debug)]
 pub struct Firewall(Option<Guard>);
 
 impl Firewall {
-    /// Starts it.
     pub fn start(cluster: &Cluster, dir: &Path) -> Result<Self> {
         let program = Program::new("kube-router", &tools::path(Tool::KubeRouter)?, Lifetime::ThisProcess)
             .args([

@@ -53,7 +53,6 @@ impl Program {
         Self { name: name.to_owned(), command, life }
     }
 
-    /// Adds arguments.
     #[must_use]
     pub fn args<S: AsRef<std::ffi::OsStr>>(mut self, args: impl IntoIterator<Item = S>) -> Self {
         self.command.args(args);
@@ -123,7 +122,6 @@ fn spawn(mut command: Command) -> Result<Child> {
 /// Identifies a process. The kernel reuses process IDs, but not together with the same start time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The process ID.
     pub pid: i32,
     /// When it was started, in clock ticks since boot.
     pub started: u64,
@@ -205,17 +203,14 @@ impl Process {
         found
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its process ID.
     pub fn pid(&self) -> i32 {
         self.identity.pid
     }
 
-    /// Whether it is still running.
     pub fn is_alive(&self) -> bool {
         self.identity.is_alive()
     }
@@ -274,8 +269,8 @@ impl Process {
         }
     }
 
-    /// Whether it has ended. A child process has ended when `wait` returns its status: before that, its first thread
-    /// may be a zombie while others still use its port.
+    /// Whether the process has ended. A child process has ended when `wait` returns its status: before that, its first
+    /// thread may be a zombie while others still use its port.
     fn has_ended(&mut self) -> bool {
         match &mut self.child {
             Some(child) => !matches!(child.try_wait(), Ok(None)),

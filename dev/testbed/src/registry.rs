@@ -14,12 +14,11 @@ use crate::{Port, debian};
 
 /// The user of a registry with a password.
 pub const USER: &str = "tester";
-/// The password.
 pub const PASSWORD: &str = "open-sesame";
-/// The same as bcrypt has hashed it, which is the only form that the registry reads.
+/// The password as bcrypt has hashed it, which is the only form that the registry reads.
 const HASHED: &str = "$2b$04$LfiUaEip7HN6n88t2G5MzewnrQmc7v5owXDiwNTD4ckjo2ul80uyG";
 
-/// It is stopped when this value is dropped.
+/// The registry is stopped when this value is dropped.
 #[derive(Debug)]
 pub struct Registry {
     process: Process,
@@ -33,12 +32,12 @@ impl Registry {
         Self::at(Ipv4Addr::LOCALHOST, dir).await
     }
 
-    /// The same, but only for [`USER`].
+    /// Like `start`, but only for [`USER`].
     pub async fn with_password(dir: &Path) -> Result<Self> {
         Self::with_password_at(Ipv4Addr::LOCALHOST, dir).await
     }
 
-    /// The same at another address of this computer.
+    /// Like `with_password`, at another address of this computer.
     pub async fn with_password_at(host: Ipv4Addr, dir: &Path) -> Result<Self> {
         let users = dir.join("htpasswd");
         std::fs::write(&users, format!("{USER}:{HASHED}\n"))?;

@@ -40,7 +40,6 @@ impl RunDir {
         Ok(Self { path, _lock: lock })
     }
 
-    /// Its path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -106,7 +105,6 @@ impl Port {
         bail!("no free port in {PORTS:?}")
     }
 
-    /// Its number.
     pub fn number(&self) -> u16 {
         self.number
     }

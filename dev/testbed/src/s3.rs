@@ -20,11 +20,11 @@ use crate::{Port, cluster, debian};
 
 /// A user who may read and write objects.
 pub const ACCESS_KEY: &str = "TESTBEDWRITER";
-/// That user's secret.
+/// The secret key of the user who may write.
 pub const SECRET_KEY: &str = "secret/of+the-test-bed-writer";
 /// A user who may only read them.
 pub const READER_ACCESS_KEY: &str = "TESTBEDREADER";
-/// That user's secret.
+/// The secret key of the user who may only read.
 pub const READER_SECRET_KEY: &str = "secret/of+the-test-bed-reader";
 /// The region of all buckets.
 pub const REGION: &str = "us-east-1";
@@ -111,12 +111,12 @@ impl S3 {
         Ok(server)
     }
 
-    /// Its URL without TLS.
+    /// The store's URL without TLS.
     pub fn endpoint(&self) -> String {
         format!("http://{}", SocketAddr::new(self.address, self.ports[0].number()))
     }
 
-    /// Its URL with TLS.
+    /// The store's URL with TLS.
     pub fn tls_endpoint(&self) -> String {
         format!("https://{}", SocketAddr::new(self.address, self.ports[1].number()))
     }
@@ -126,7 +126,6 @@ impl S3 {
         &self.ca
     }
 
-    /// Creates a bucket.
     pub fn create_bucket(&self, bucket: &str) -> Result<()> {
         self.request(bucket, &["--request", "PUT"]).map(drop)
     }
@@ -137,12 +136,10 @@ impl S3 {
         Ok(xml.split("<Key>").filter_map(|rest| Some(rest.split_once("</Key>")?.0.to_owned())).collect())
     }
 
-    /// Reads an object.
     pub fn get(&self, bucket: &str, key: &str) -> Result<Vec<u8>> {
         self.request(&format!("{bucket}/{key}"), &[])
     }
 
-    /// Writes an object.
     pub fn put(&self, bucket: &str, key: &str, content: &[u8]) -> Result<()> {
         let file = tempfile::NamedTempFile::new_in(self.dir.path())?;
         fs::write(&file, content)?;

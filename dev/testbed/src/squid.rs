@@ -87,7 +87,7 @@ impl Squid {
         Ok(this)
     }
 
-    /// Its URL, with the password as people paste it.
+    /// The proxy's URL, with the password as people paste it.
     pub fn url(&self) -> String {
         format!("http://me:{PASSWORD}@{}", self.address)
     }

@@ -53,7 +53,7 @@ pub struct Sshd {
     unshare: Child,
     /// The process ID of sshd, which is the first process of the host.
     pub pid: u32,
-    /// Where it listens.
+    /// The address at which sshd listens.
     pub address: SocketAddrV4,
 }
 

@@ -7,7 +7,7 @@ pub fn factor() -> u32 {
     std::env::var("K0SMOTRON_TIMEOUT_FACTOR").ok().and_then(|text| text.parse().ok()).unwrap_or(1).max(1)
 }
 
-/// These minutes, multiplied by `K0SMOTRON_TIMEOUT_FACTOR`.
+/// The given minutes, multiplied by `K0SMOTRON_TIMEOUT_FACTOR`.
 pub fn minutes(minutes: u64) -> Duration {
     Duration::from_mins(minutes) * factor()
 }

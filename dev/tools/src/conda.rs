@@ -54,7 +54,7 @@ pub fn install(package: &str, version: &str, path: &Path) -> Result<()> {
     extract(package, version, "bin", path)
 }
 
-/// The same for any entry of a folder in the package.
+/// Like `install`, for any entry of a folder in the package.
 fn extract(package: &str, version: &str, folder: &str, path: &Path) -> Result<()> {
     let prefix = path.with_extension("unfinished");
     if prefix.exists() {

@@ -16,7 +16,7 @@ use anyhow::{Context, Result, bail, ensure};
 /// A published file.
 #[derive(Clone, Debug)]
 pub struct Published {
-    /// Its official URL.
+    /// The file's official URL.
     pub url: String,
     /// The official URL of its checksum or of a list of checksums, if there is one.
     pub sums: Option<String>,

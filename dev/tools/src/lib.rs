@@ -29,7 +29,6 @@ use download::Downloader;
 use group::Group;
 pub use oldest::{OLDEST_KUBERNETES, oldest_apiserver};
 
-/// A program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tool {
     Etcd,
@@ -94,7 +93,7 @@ pub enum Tool {
     Velero,
     VeleroPluginForAws,
     ClusterApiOperator,
-    /// Its controllers and its CA injector in one program.
+    /// cert-manager's controllers and its CA injector in one program.
     CertManager,
     /// The managers of infrastructure providers.
     AwsProvider,
@@ -212,7 +211,7 @@ pub enum Files {
     VSphereProvider,
     /// The newest Gateway API: `config/crd/experimental/`.
     GatewayApi,
-    /// The same of the version that Traefik knows.
+    /// The Gateway API in the version that Traefik knows: `config/crd/experimental/`.
     GatewayApiOfTraefik,
     /// kwok: `kustomize/stage/`.
     Kwok,

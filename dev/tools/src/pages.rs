@@ -15,11 +15,11 @@ use crate::{Tool, ensure, version};
 /// How the server behaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behaviour {
-    /// It answers correctly.
+    /// The server answers correctly.
     Answer,
-    /// It closes the connection after this many bytes of a file.
+    /// The server closes the connection after this many bytes of a file.
     CutOff(u64),
-    /// It accepts the request and does not answer.
+    /// The server accepts the request and does not answer.
     NoAnswer,
 }
 
@@ -29,7 +29,7 @@ pub fn serve(folder: &Path, behaviour: impl Fn(&str) -> Behaviour + Send + Sync 
     serve_at(Ipv4Addr::LOCALHOST, folder, behaviour)
 }
 
-/// The same at another address of this computer, such as the gateway of hosts.
+/// Like `serve`, at another address of this computer, such as the gateway of hosts.
 pub fn serve_at(
     address: Ipv4Addr,
     folder: &Path,

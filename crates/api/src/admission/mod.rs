@@ -93,7 +93,7 @@ trait Admitted: Validate + DeserializeOwned {
     /// What is allowed but unwise.
     fn advice(&self) -> Vec<String>;
 
-    /// The same for a change.
+    /// What is allowed but unwise in a change.
     fn advice_on_change(&self, _former: &Self) -> Option<String> {
         None
     }

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::defaults::HostSpec;
 use crate::shared::Rendering;
 
+/// Annotation of a Cluster API Cluster: `true` while its texts are written for the former Jinja rules.
 const ANNOTATION: &str = "k0smotron.io/legacy-jinja";
 
 /// Whether the Cluster has the annotation.

@@ -43,8 +43,8 @@ fn refuse(schema: &mut Schema, wrong: &str, message: &str) {
     rule_unless(schema, &wrong.replace("self.", "oldSelf.value()."), &format!("!({wrong})"), message);
 }
 
-/// The same for what is wrong only with `--single`. The former arguments are compared and not searched, because the API
-/// server knows no limit for the cost of such a search.
+/// Like `refuse`, for what is wrong only with `--single`. The former arguments are compared and not searched, because
+/// the API server knows no limit for the cost of such a search.
 fn refuse_with_single(schema: &mut Schema, wrong: &str, message: &str) {
     let unchanged = format!(
         "{} && has(self.k0sConfigSpec.args) && has(oldSelf.value().k0sConfigSpec.args) && \

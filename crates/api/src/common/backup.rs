@@ -5,16 +5,19 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::control_plane::Restore;
 
-/// On a control plane, by users: confirms that `spec.restore` may replace its data.
+/// Annotation of a control plane, by users: confirms that `spec.restore` may replace its data. The value is that of
+/// `status.restore.confirmation`.
 pub const REINITIALIZE: &str = "k0smotron.io/reinitialize";
-/// On a hibernated hosted control plane, by users: confirms that its CAs are replaced.
+/// Annotation of a hibernated hosted control plane, by users: confirms that its CAs are replaced. The condition
+/// `CertificatesAvailable` shows the value.
 pub const REPLACE_CAS: &str = "k0smotron.io/replace-cas";
-/// On a control plane, by users: the upgrade or deletion that goes on without the Snapshot of `spec.backup.before`.
+/// Annotation on a control plane, by users: the upgrade or deletion that goes on without the Snapshot of
+/// `spec.backup.before`.
 pub const SKIP_SNAPSHOT: &str = "k0smotron.io/skip-snapshot";
-/// On a control plane, by the manager: the value of [`SKIP_SNAPSHOT`] that an upgrade has used up.
+/// Annotation on a control plane, by the manager: the value of [`SKIP_SNAPSHOT`] that an upgrade has used up.
 pub const SKIPPED_SNAPSHOT: &str = "k0smotron.io/skipped-snapshot";
-/// A label of a control plane whose deletion would wait for a Snapshot. An admission policy then keeps garbage collection
-/// away from what it owns.
+/// Label of a control plane whose deletion would wait for a Snapshot: `true`. An admission policy then keeps garbage
+/// collection away from what it owns.
 pub const SNAPSHOT_BEFORE_DELETION: &str = "k0smotron.io/snapshot-before-deletion";
 
 /// Where and when snapshots of the database are stored.

@@ -6,75 +6,88 @@ pub mod founder;
 pub mod restart;
 pub mod survey;
 
-/// On a K0sControllerConfig: the Machine from which it was copied, because the spec of the control plane was unusable.
+/// Annotation on a K0sControllerConfig: the Machine from which it was copied, because the spec of the control plane was
+/// unusable.
 pub const COPY_OF: &str = "k0smotron.io/copy-of";
-/// On a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].
+/// Annotation on a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].
 pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 /// The value of [`JOINED_AT`] once the controller has left etcd.
 pub const LEFT: &str = "left";
-/// On a Machine whose k0s has no EtcdMembers: its host was told to leave etcd when it shuts down.
+/// Annotation of a Machine whose k0s has no EtcdMembers: `true` if its host was told to leave etcd when it shuts down.
 pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
-/// On a Machine that has joined and shows no addresses: those of its infrastructure machine, as JSON. Some providers
-/// wait for a Node before they let Cluster API copy them, and the bootstrap provider may not read their kinds.
+/// Annotation on a Machine that has joined and shows no addresses: those of its infrastructure machine, as JSON. Some
+/// providers wait for a Node before they let Cluster API copy them, and the bootstrap provider may not read their
+/// kinds.
 pub const ADDRESSES: &str = "k0smotron.io/addresses";
-/// On a Machine: [`HAS_CA_KEYS`] for the founder of a cluster, or else `false`, which keeps even the key of the front proxy's CA
-/// out of its bootstrap data. Machines without the annotation have at least that key (I-49).
+/// Annotation on a Machine: [`HAS_CA_KEYS`] for the founder of a cluster, or else `false`, which keeps even the key of
+/// the front proxy's CA out of its bootstrap data. Machines without the annotation have at least that key (I-49).
 pub const CA_KEYS_IN_DATA: &str = "k0smotron.io/ca-keys-in-user-data";
 /// The value of [`CA_KEYS_IN_DATA`] on a founder.
 pub const HAS_CA_KEYS: &str = "true";
-/// A label on the Machine of the only controller, and on the infrastructure machine of each: an admission policy refuses
-/// their deletion (I-48).
+/// Label of the Machine of the only controller, and of the infrastructure machine of each: `true`. An admission policy
+/// refuses their deletion (I-48).
 pub const KEEPS_CLUSTER: &str = "k0smotron.io/keeps-cluster";
-/// On a control plane, by users: the older minor version to which it may be changed.
+/// Annotation on a control plane, by users: the older minor version to which it may be changed.
 pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
-/// On a control plane or a worker Machine, by users: the version of k0s or etcd that is installed although a check holds
-/// it back.
+/// Annotation on a control plane or a worker Machine, by users: the version of k0s or etcd that is installed although a
+/// check holds it back.
 pub const ALLOW_UNSAFE_UPDATE: &str = "k0smotron.io/allow-unsafe-update";
-/// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
+/// Annotation on a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
-/// On a K0sControlPlane or a `k0smotron.io` Cluster: the running [`k0s::Ranges`] as JSON, while its Cluster has others.
+/// Annotation on a K0sControlPlane or a `k0smotron.io` Cluster: the running [`k0s::Ranges`] as JSON, while its Cluster
+/// has others.
 pub const KEPT_RANGES: &str = "k0smotron.io/kept-ranges";
 /// A label on what is generated for a `k0smotron.io` Cluster: its uid.
 pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
-/// On the PVCs of a hosted database, and on the ConfigMap that names their owner to the pods: a [`DataMark`] as JSON.
+/// Annotation on the PVCs of a hosted database, and on the ConfigMap that names their owner to the pods: a [`DataMark`]
+/// as JSON.
 pub const DATA_MARK: &str = "k0smotron.io/data-mark";
-/// Annotation of the Secret: the other namespaces that may use it, separated by commas.
+/// Annotation of the kubeconfig Secret of a hosting cluster, by users: the other namespaces that may use it, separated
+/// by commas.
 pub const ALLOW_USE_FROM: &str = "k0smotron.io/allow-use-from";
-/// Label on the Machine of a k0s controller that runs a kubelet.
+/// Label of the Machine of a k0s controller: `true` if the controller runs a kubelet.
 pub const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
-/// On a Machine: identifies the spec and the Cluster from which it was created.
+/// Annotation of a Machine: a digest that identifies the spec and the Cluster from which it was created, or `copy` if
+/// it was copied from another Machine.
 pub const CREATED_FROM: &str = "k0smotron.io/created-from";
-/// On a Machine: the digest of what is compared of that.
+/// Annotation of a Machine: the digest of the compared parts of the spec from which it was created.
 pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash";
-/// Annotation of a Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the record, because
-/// without it the data would look empty.
+/// Annotation of a `k0smotron.io` Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the
+/// record of the data, because without it the data would look empty.
 pub const ETCD_PREFIX: &str = "k0smotron.io/etcd-prefix";
-/// The finalizer of a Cluster.
+/// Finalizer of a `k0smotron.io` Cluster.
 pub const HOSTED_FINALIZER: &str = "k0smotron.io/finalizer";
-/// Annotation of a Cluster: the uid in the label of its root owner.
+/// Annotation of a `k0smotron.io` Cluster: the uid in the label of its root owner in the hosting cluster.
 pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
-/// Annotation on the Secret with the data: the id of the token in it. Ids are public.
+/// Annotation of a Secret with bootstrap data or with the token of a JoinTokenRequest: the id of the token in it. Ids
+/// are public.
 pub const JOIN_TOKEN_ID: &str = "k0smotron.io/join-token-id";
-/// Finalizer and label of a Secret that a RemoteMachine needs for its clean-up.
+/// Label (`true`) and finalizer of a Secret that a RemoteMachine needs for its clean-up.
 pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
-/// The annotation: `<name>/<uid>/<uid of a pod>`. The name keeps it from applying to a copy of the manifest.
+/// Annotation of a `k0smotron.io` Cluster that has served: `<name>/<uid>/<uid of a pod>`. The name keeps it from
+/// applying to a copy of the manifest.
 pub const SERVED_AS: &str = "k0smotron.io/served-as";
-/// On a Machine, by users: release it without asking its member to leave.
+/// Annotation of a Machine, by users: with any value but `false`, release it without asking its member to leave.
 pub const SKIP_ETCD_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
-/// The label of the Jobs that take and restore Snapshots, and of their pods. They do not name their cluster.
+/// Label of the Jobs that take and restore Snapshots, and of their pods: `true`. They do not name their cluster.
 pub const SNAPSHOT_JOB: &str = "k0smotron.io/snapshot-job";
-/// Annotations of the Deployment: digests of what users have decided, and of what a release has made of that.
+/// Annotation of a hosted control plane's StatefulSets and of the tunnel server's Deployment: the digest of what users
+/// have decided about the pod template.
 pub const TEMPLATE_INPUTS: &str = "k0smotron.io/template-inputs";
-/// Annotation: the layout of the template, a name for the way in which a release builds it.
+/// Annotation of a hosted control plane's StatefulSets: the name of the way in which a release builds the pod template,
+/// `1`, or `go` for a template that was taken over.
 pub const TEMPLATE_LAYOUT: &str = "k0smotron.io/template-layout";
-/// Annotation of a Cluster: `true` selects the tuned start script. It is recorded together with the image of a new cluster.
+/// Annotation of a `k0smotron.io` Cluster: `true` selects the tuned start script. It is recorded together with the
+/// image of a new cluster.
 pub const TUNED: &str = "k0smotron.io/tuned";
-/// Annotation of a Cluster: the repository that was chosen when it was new. Unlike the StatefulSet, it is in every backup
-/// and travels with a move.
+/// Annotation of a `k0smotron.io` Cluster: the repository of the k0s image that was chosen when the Cluster was new.
+/// Unlike the StatefulSet, the annotation is in every backup and travels with a move.
 pub const UNPACKED_IMAGE: &str = "k0smotron.io/unpacked-k0s-image";
-/// On a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was restored or moved.
+/// Annotation on a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was
+/// restored or moved.
 pub const USED_BY: &str = "k0smotron.io/used-by";
-/// On the pod template of a hosted control plane or its etcd, and so on its pods: the image before admission has changed it.
+/// Annotation on the pod template of a hosted control plane or its etcd, and so on its pods: the image before admission
+/// has changed it.
 pub const IMAGE: &str = "k0smotron.io/image";
 
 /// The image that the manager has given to the main container of a pod or a pod template (H-175).
@@ -88,7 +101,7 @@ pub fn image_of(pod: &serde_json::Value) -> Option<&str> {
 pub struct DataMark {
     /// The uid that the Cluster had when it was first marked. It stays through moves and restores.
     pub id: String,
-    /// Its network.
+    /// The network of the cluster.
     pub network: crate::snapshot::Network,
     /// On a PVC: the version of k0s that has last served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -99,7 +112,7 @@ pub struct DataMark {
 }
 
 impl DataMark {
-    /// The one in these annotations.
+    /// The mark in these annotations.
     pub fn of(annotations: &std::collections::BTreeMap<String, String>) -> Option<Self> {
         serde_json::from_str(annotations.get(DATA_MARK)?).ok()
     }
@@ -127,5 +140,6 @@ pub fn tunnel_secret(cluster: &str) -> String {
 /// Annotation of a `k0smotron.io` Cluster: the type of its data volume, where the spec would mislead an older manager or the
 /// controller of Snapshots (H-152).
 pub const DATA_VOLUME: &str = "k0smotron.io/data-volume";
-/// Label of a `k0smotron.io` Cluster: its database ends with its pod, so an admission policy refuses that pod's successor (H-153).
+/// Label of a `k0smotron.io` Cluster: `true` if its database ends with its pod, so an admission policy refuses that
+/// pod's successor (H-153).
 pub const KEEPS_POD: &str = "k0smotron.io/keeps-pod";

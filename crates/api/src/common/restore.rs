@@ -98,7 +98,7 @@ impl Stored {
 }
 
 impl Network {
-    /// That of a configuration.
+    /// The network of a configuration.
     pub fn of(config: &k0s::ClusterConfig) -> Self {
         Self {
             pod_cidr: config.pod_cidr().to_owned(),

@@ -9,10 +9,10 @@ use k8s_openapi::jiff::Timestamp;
 
 use crate::reasons::cluster::events::{DELETE_AFTER_IGNORED, INVALID_DELETE_AFTER};
 
-/// On a `k0smotron.io` Cluster or a Cluster of Cluster API: how long after its creation it is deleted.
+/// Annotation on a `k0smotron.io` Cluster or a Cluster of Cluster API: how long after its creation it is deleted.
 pub const DELETE_AFTER: &str = "k0smotron.io/delete-after";
 
-/// On a `k0smotron.io` Cluster: its Cluster of Cluster API has a time to live.
+/// Annotation of a `k0smotron.io` Cluster: `true` if its Cluster of Cluster API has a time to live.
 pub const DISPOSABLE: &str = "k0smotron.io/disposable";
 
 /// The label with which the API server refuses to delete an object, and the parts of a Cluster (H-120). Every value but
@@ -24,9 +24,9 @@ pub const DELETION_PROTECTION: &str = "k0smotron.io/deletion-protection";
 pub enum TimeToLive {
     /// The cluster stays.
     Unlimited,
-    /// It is deleted at this time.
+    /// The cluster is deleted at this time.
     Until(Timestamp),
-    /// It stays although it has the annotation, for this reason.
+    /// The cluster stays although it has the annotation, for this reason.
     Refused(Reason, String),
 }
 

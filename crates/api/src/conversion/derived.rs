@@ -78,7 +78,7 @@ fn template(place: &mut Text) -> serde_json::Result<Option<Value>> {
     Ok(all.map(|((group, kind), name)| json!({"apiGroup": group, "kind": kind, "name": name})))
 }
 
-/// These fields are there for readers. Only objects that were stored by k0smotron 1 have nothing else.
+/// The former status fields are there for readers. Only objects that were stored by k0smotron 1 have nothing else.
 fn read_former_status(status: &mut Text) -> serde_json::Result<()> {
     if let Some(initialized) = status.get::<bool>("initialized")?
         && (initialized || status.at(INITIALIZED)?.is_none())

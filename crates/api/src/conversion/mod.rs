@@ -32,16 +32,16 @@ const METADATA: [&str; 5] = ["name", "namespace", "uid", "labels", "annotations"
 /// Why an object is not converted.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It is not one of ours.
+    /// The kind or the version is not one of k0smotron's.
     #[error(
         "{kind} {name} cannot be converted from {from:?} to {to:?}: k0smotron has no such kind or version"
     )]
     Unknown {
-        /// Its kind.
+        /// The kind of the object.
         kind: String,
-        /// Its name.
+        /// The name of the object.
         name: String,
-        /// Its `apiVersion`.
+        /// The object's `apiVersion`.
         from: String,
         /// The desired `apiVersion`.
         to: String,

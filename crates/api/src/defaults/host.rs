@@ -12,7 +12,7 @@ use crate::{
 
 /// Default directory of the k0s binary.
 pub const INSTALL_DIR: &str = k0s::names::INSTALL_DIR;
-/// The same on Flatcar, where all of `/usr` is read-only.
+/// The default directory of the k0s binary on Flatcar, where all of `/usr` is read-only.
 const INSTALL_DIR_OF_FLATCAR: &str = "/opt/bin";
 /// The script that installs k0s. As `downloadURL` it means the same as no value.
 pub const GET_K0S: &str = k0s::names::INSTALL_SCRIPT;
@@ -240,7 +240,7 @@ impl ContentSource {
 }
 
 impl Ignition {
-    /// These fields for the renderer.
+    /// The Ignition settings in the form that the renderer takes.
     pub fn options(&self) -> IgnitionOptions<'_> {
         IgnitionOptions {
             variant: self.variant.name(),
@@ -251,7 +251,7 @@ impl Ignition {
 }
 
 impl IgnitionVariant {
-    /// Its name in a spec and in a Butane document.
+    /// The variant's name in a spec and in a Butane document.
     pub fn name(self) -> &'static str {
         match self {
             Self::Fcos => "fcos",

@@ -274,7 +274,7 @@ impl HostedControlPlaneSpec {
         volume(self.etcd().and_then(|etcd| etcd.persistence.as_ref()))
     }
 
-    /// Whether it has patches or pod templates.
+    /// Whether the spec has patches or pod templates.
     pub fn is_customised(&self) -> bool {
         !self.patches.is_empty()
             || self.pod_template.is_some()

@@ -12,13 +12,13 @@ impl S3 {
         non_empty(self.endpoint.as_ref()).map(str::trim)
     }
 
-    /// The same as a URL. Consoles often show only the host.
+    /// The store's own endpoint as a URL. Consoles often show only the host.
     pub(crate) fn endpoint_url(&self) -> Option<String> {
         let text = self.own_endpoint()?;
         Some(if text.contains("://") { text.to_owned() } else { format!("https://{text}") })
     }
 
-    /// The same store in the form that every release reads.
+    /// The store in the form that every release reads.
     #[must_use]
     pub fn spelled_out(&self) -> Self {
         let region = non_empty(self.region.as_ref()).or(self.region_in_endpoint()).map(str::to_owned);

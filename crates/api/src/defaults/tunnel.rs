@@ -28,7 +28,7 @@ impl Tunneling {
         port(self.server_node_port.unwrap_or(31700))
     }
 
-    /// The same for the port at which the API is reached.
+    /// The port at which the API is reached through the tunnel; `None` if the choice is left to Kubernetes.
     pub fn api_port(&self) -> Option<u16> {
         port(self.tunneling_node_port.unwrap_or(31443))
     }

@@ -53,7 +53,7 @@ impl Schedule {
         time_zone(name).map(Some).ok_or_else(|| ValidationError::new(format!("{path}.timeZone"), name, why))
     }
 
-    /// Its first time after this one.
+    /// The schedule's first time after this one.
     pub fn next_after(&self, time: Timestamp) -> Option<Timestamp> {
         match &self.times {
             Times::Clock(readings) => {

@@ -93,7 +93,7 @@ pub struct PooledHost {
 }
 
 impl PooledHost {
-    /// The same fields in the spec of a RemoteMachine, which has their defaults and their validation.
+    /// The host's fields as the spec of a RemoteMachine, which has their defaults and their validation.
     pub fn to_spec(&self) -> RemoteMachineSpec {
         RemoteMachineSpec {
             address: Some(self.address.clone()),

@@ -4,7 +4,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Annotation by users: restart etcd from one member. Its value is [`RecoveryOffer::confirmation`].
+/// Annotation of a `k0smotron.io` Cluster, by users: restart etcd from one member. The value is
+/// [`RecoveryOffer::confirmation`].
 pub const RECOVER_ETCD: &str = "k0smotron.io/recover-etcd";
 
 /// What is left of an etcd without a quorum, and how it can restart from one member.

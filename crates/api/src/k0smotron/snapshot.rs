@@ -8,16 +8,17 @@ use crate::{Sensitive, backup::S3, cel, reasons::snapshot::ready};
 
 /// The value of [`Stored::format`] for a cluster without `spec.secretsEncryption`. Every release reads it.
 pub const FORMAT: i32 = 1;
-/// Its value if the keys of the cluster's Secrets are sealed too. A release that would ignore them refuses it.
+/// The format of a Snapshot in which the keys of the cluster's Secrets are sealed too. A release that would ignore
+/// those keys refuses the Snapshot.
 pub const FORMAT_WITH_KEYRING: i32 = 2;
 /// A label on the Snapshots that the manager has requested: [`SCHEDULED`], [`FINAL`], [`SETTINGS`], or [`BEFORE`] and an
 /// occasion. Retention deletes no others.
 pub const TRIGGER: &str = "k0smotron.io/snapshot-trigger";
 /// The schedule has requested it.
 pub const SCHEDULED: &str = "scheduled";
-/// It is taken after the API servers have stopped, for a hibernation or a restore.
+/// The trigger of a Snapshot that is taken after the API servers have stopped, for a hibernation or a restore.
 pub const FINAL: &str = "final";
-/// It tries a changed store or key.
+/// The trigger of a Snapshot that tests a changed store or key.
 pub const SETTINGS: &str = "settings";
 /// `spec.backup.before` has asked for it. The occasion follows, as in `before-v1.36` and `before-etcd-3.7`.
 pub const BEFORE: &str = "before-";
@@ -25,7 +26,7 @@ pub const BEFORE: &str = "before-";
 pub const BEFORE_DELETION: &str = "before-deletion";
 /// An annotation that exempts a Snapshot from retention, unless its value is `false`.
 pub const KEEP: &str = "k0smotron.io/keep";
-/// On a Snapshot that has failed for good: `<reason>: <message>`. A move would drop that from the status.
+/// Annotation on a Snapshot that has failed for good: `<reason>: <message>`. A move would drop that from the status.
 pub const FAILED: &str = "k0smotron.io/snapshot-failed";
 
 cluster_api::kind! {
@@ -156,7 +157,7 @@ impl Snapshot {
         Some(known.unwrap_or((ready::JOB_FAILED.name, text)))
     }
 
-    /// Whether it is neither stored nor has failed.
+    /// Whether the Snapshot is neither stored nor has failed.
     pub fn is_pending(&self) -> bool {
         self.spec.stored.is_none() && self.failure().is_none()
     }

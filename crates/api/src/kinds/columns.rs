@@ -3,9 +3,9 @@
 /// A printer column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Column {
-    /// Its heading.
+    /// The column's heading.
     pub name: &'static str,
-    /// Its type: `string`, `integer`, `boolean` or `date`.
+    /// The column's type: `string`, `integer`, `boolean` or `date`.
     pub type_: &'static str,
     /// The JSON path of its value.
     pub path: &'static str,

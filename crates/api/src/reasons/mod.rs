@@ -19,7 +19,7 @@ pub struct KindReasons {
 /// A type of condition.
 #[derive(Clone, Copy, Debug)]
 pub struct ConditionType {
-    /// Its name.
+    /// The name of the condition type.
     pub name: &'static str,
     /// What it tells, in one sentence for users.
     pub tells: &'static str,

@@ -98,7 +98,7 @@ fn network<'a>(spec: &'a HostedControlPlaneSpec, part: &str) -> Option<&'a Value
 }
 
 impl KubeconfigRef {
-    /// Its names that no Secret can have.
+    /// An error for each name in the reference that no Secret can have.
     pub fn errors(&self) -> Vec<ValidationError> {
         let fields = [("name", &*self.name), ("namespace", &self.namespace)].into_iter();
         let error = |(field, value)| {

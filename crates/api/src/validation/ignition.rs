@@ -59,7 +59,7 @@ pub(super) fn errors(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
     errors
 }
 
-/// The same for the k0s configuration of a controller, which becomes a file.
+/// Like `errors`, for the k0s configuration of a controller, which becomes a file.
 pub(super) fn error_of_k0s(
     spec: &str,
     host: HostSpec<'_>,

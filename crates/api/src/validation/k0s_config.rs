@@ -11,7 +11,7 @@ use crate::{HostedControlPlaneSpec, Image, K0sConfigSpec, K0sControlPlaneSpec};
 /// The result of checking a k0s configuration.
 #[derive(Debug, Default)]
 pub struct ConfigFindings {
-    /// They hold the spec back. Admission only warns, so that stored objects can be applied and moved.
+    /// The errors that hold the spec back. Admission only warns, so that stored objects can be applied and moved.
     pub errors: Vec<ValidationError>,
     /// Settings that have no effect, or could not be checked.
     pub warnings: Vec<ValidationError>,
@@ -119,7 +119,7 @@ impl HostedControlPlaneSpec {
         found
     }
 
-    /// The same for admission, which cannot know the version that runs if the spec names none.
+    /// Like `check_config`, for admission, which cannot know the version that runs if the spec names none.
     pub(crate) fn config_advice(&self, stage: ConfigStage) -> Vec<String> {
         let version =
             self.desired_version().or_else(|| Image::of(self.own_image()?).tag).unwrap_or(K0S_VERSION);

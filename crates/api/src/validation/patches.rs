@@ -19,7 +19,7 @@ pub fn read_yaml(text: &str) -> Result<Value, String> {
 }
 
 impl PatchContent {
-    /// Its content, or why that cannot be read.
+    /// The patch's content, or why that cannot be read.
     pub fn parsed(&self) -> Result<Value, String> {
         let value = read_yaml(&self.content)?;
         match self.type_ {

@@ -10,7 +10,7 @@ pub(super) enum Shape {
     Boolean,
     List(&'static Shape),
     Mapping(&'static [Key]),
-    /// It says nothing about the host.
+    /// The key says nothing about the host.
     Ignored,
     /// Butane knows it and we do not; with the remedy.
     Refused(&'static str),

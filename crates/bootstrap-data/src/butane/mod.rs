@@ -22,7 +22,7 @@ pub(crate) use dialect::Dialect;
 pub struct Problem {
     /// The path of the key, such as `storage.files[0].mode`; empty if it concerns the whole document.
     pub path: String,
-    /// Its value; empty where it is absent or may be secret.
+    /// The field's value; empty where it is absent or may be secret.
     pub value: String,
     /// What is wrong and how to correct it.
     pub remedy: String,
@@ -33,7 +33,7 @@ impl Problem {
         Self { path: path.into(), value: value.into(), remedy: remedy.into() }
     }
 
-    /// The same problem of a document that is the value of this field.
+    /// This problem, for a document that is the value of `field`.
     pub(crate) fn below(self, field: &str) -> Self {
         Self { path: join(field, &self.path), ..self }
     }

@@ -29,7 +29,7 @@ impl<'a> Piece<'a> {
         }
     }
 
-    /// The same in a form that Jinja accepts.
+    /// The piece in a form that Jinja accepts.
     pub(crate) fn protected(self) -> &'a str {
         if matches!(self, Self::Brace) { "{% raw %}{{% endraw %}" } else { self.source() }
     }

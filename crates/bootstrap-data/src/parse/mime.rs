@@ -8,7 +8,7 @@ use super::ParseError;
 /// A part that contains no others.
 pub(crate) struct Part {
     headers: String,
-    /// Its decoded content.
+    /// The part's decoded content.
     pub(crate) body: String,
 }
 

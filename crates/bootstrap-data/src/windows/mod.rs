@@ -62,7 +62,7 @@ pub fn powershell(setup: &NodeSetup) -> SecretBytes {
     format!("#ps1_sysnative\n{}", user_data(setup)).into()
 }
 
-/// The same in the tags that EC2 requires.
+/// Like `powershell`, in the tags that EC2 requires.
 pub fn powershell_xml(setup: &NodeSetup) -> SecretBytes {
     format!("<powershell>\n{}</powershell>\n", user_data(setup)).into()
 }

@@ -8,7 +8,6 @@ use crate::{Command, File, NodeSetup, Permissions, Rendering};
 /// Where k0s.exe is downloaded from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Source {
-    /// The URL.
     pub url: String,
     /// The checksum, if it is known.
     pub sha256: Option<String>,
@@ -23,7 +22,7 @@ pub struct Worker<'a> {
     pub source: Option<Source>,
     /// The path of k0s.exe, or its name if it is in `PATH`.
     pub program: String,
-    /// Its arguments, beginning with `install`.
+    /// The arguments of k0s, beginning with `install`.
     pub args: Vec<String>,
     /// `preK0sCommands`, in PowerShell.
     pub pre: &'a [String],

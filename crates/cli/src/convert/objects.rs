@@ -13,7 +13,7 @@ pub fn is_mentioned(text: &str) -> bool {
     KINDS.iter().any(|kind| has_word(text, &kind.api_version(Version::V1Beta1)) && has_word(text, kind.kind))
 }
 
-/// Whether it may contain one whose kind is mistyped.
+/// Whether the text may contain an object whose kind is mistyped.
 pub fn has_former_version(text: &str) -> bool {
     KINDS.iter().any(|kind| has_word(text, &kind.api_version(Version::V1Beta1)))
 }

@@ -30,7 +30,7 @@ impl Placed {
             && (own.why == other.why || (is_of_the_whole(own) && is_of_the_whole(other)))
     }
 
-    /// Whether it adds nothing to `other`.
+    /// Whether the finding adds nothing to `other`.
     fn follows_from(&self, other: &Self, is_down: bool) -> bool {
         let (own, theirs) = (&self.finding, &other.finding);
         let explains_outage = is_down && other.in_control_plane;

@@ -11,7 +11,8 @@ use crate::object::{items, name, own_container, text};
 /// An idle control plane without Nodes has 400 MiB, and needs more to start.
 const LEAST_FOR_K0S: &str = "512Mi";
 const LIMIT: &str = "/resources/limits/memory";
-/// Its value is like `LimitRanger plugin set: cpu request for container a; cpu, memory limit for container a`.
+/// The annotation's value is like `LimitRanger plugin set: cpu request for container a; cpu, memory limit for container
+/// a`.
 const DEFAULTED: &str = "kubernetes.io/limit-ranger";
 
 /// What to append to a message about a container, if a LimitRange has set its memory limit.

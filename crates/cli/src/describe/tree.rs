@@ -26,7 +26,6 @@ pub struct Report {
     pub unreadable: Vec<String>,
 }
 
-/// One object.
 #[derive(Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Part {
@@ -64,7 +63,7 @@ impl Part {
         Self { parts, ..own }
     }
 
-    /// Its own, and those of its parts.
+    /// The findings of this part and of all parts below it.
     pub fn all_findings(&self) -> Vec<&Finding> {
         self.findings.iter().chain(self.parts.iter().flat_map(Self::all_findings)).collect()
     }
@@ -144,7 +143,7 @@ fn legacy_jinja(cluster: &Value, part: &Part) -> Option<Finding> {
         .then(|| Finding { rank: Rank::Remark, ..Finding::new(LEGACY_JINJA, "", &Value::Null) })
 }
 
-/// Its config and its host are shown only if they have something to say.
+/// The Machine's config and its host are shown only if they have something to say.
 fn machine(index: &Index, machine: &Value, now: Timestamp) -> Part {
     let references = [&machine["spec"]["bootstrap"]["configRef"], &machine["spec"]["infrastructureRef"]];
     let parts = references.into_iter().filter_map(|it| index.referred(it)).map(|it| Part::new(it, []));

@@ -1,4 +1,4 @@
-//! What is not as wanted in one object. A cause shows in many conditions of many objects; it is told once, at the part that is
+//! What is not as desired in one object. A cause shows in many conditions of many objects; it is told once, at the part that is
 //! closest to it.
 
 use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
@@ -32,7 +32,7 @@ const NOT_RECONCILED: Reason = Reason::new(
     "If this lasts, check the pods of k0smotron-controller-manager, and that the provider for this kind is installed.",
 );
 
-/// One thing that is not as wanted.
+/// One thing that is not as desired.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Finding {
     pub reason: String,
@@ -45,7 +45,7 @@ pub struct Finding {
     /// What the user can do.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub remedy: &'static str,
-    /// Whether it explains most of all findings of the cluster.
+    /// Whether the finding explains most of all findings of the cluster.
     #[serde(rename = "main", skip_serializing_if = "std::ops::Not::not")]
     pub is_main: bool,
     #[serde(skip)]
@@ -111,7 +111,7 @@ pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
     findings
 }
 
-/// The conditions that are not as wanted: those with a cause of their own, and the summaries.
+/// The conditions that are not as desired: those with a cause of their own, and the summaries.
 fn of_conditions(object: &Value) -> (Vec<Finding>, Vec<Finding>) {
     let (mut causes, mut summaries, kind) = (Vec::new(), Vec::new(), text(object, "/kind"));
     for condition in items(object, "/status/conditions").iter().filter(|it| !is_well(it)) {
@@ -182,7 +182,7 @@ fn is_well(condition: &Value) -> bool {
     }
 }
 
-/// Whether it only says that the cause is elsewhere.
+/// Whether the condition only says that the cause is elsewhere.
 fn is_consequence(condition: &Value) -> bool {
     let reason = text(condition, "/reason");
     reason == NOT_FOUND.name || (reason.ends_with("Unknown") && reason.starts_with(text(condition, "/type")))

@@ -24,7 +24,7 @@ pub enum Compression {
 }
 
 impl Compression {
-    /// That of the data that begins like this.
+    /// The compression of the data that begins like this.
     pub fn of(start: &[u8]) -> Option<Self> {
         match start {
             [0x1f, 0x8b, ..] => Some(Self::Gzip),

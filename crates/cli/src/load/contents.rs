@@ -22,7 +22,7 @@ pub const NO_INDEX: &str = "it is not an image archive, or its end is missing: i
 
 /// Registries have the same limit for manifests.
 const DOCUMENT_MIB: usize = 4;
-/// These two limit the memory, and leave room for hundreds of images.
+/// These two constants limit the memory, and leave room for hundreds of images.
 const ALL_DOCUMENTS_MIB: usize = 16;
 const MOST_FILES: usize = 10_000;
 /// Stays in the processor's cache between reading, hashing and sending.
@@ -35,7 +35,7 @@ pub struct Contents {
 }
 
 pub struct Blob {
-    /// Its path in the archive that workers get.
+    /// The blob's path in the archive that workers get.
     pub sent_as: String,
     pub digest: String,
     pub size: u64,

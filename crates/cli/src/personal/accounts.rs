@@ -69,7 +69,7 @@ impl Accounts {
         Ok(all.into_iter().filter_map(|it| it.metadata.name).filter(|it| it != "default").collect())
     }
 
-    /// Those of both kinds, in all namespaces.
+    /// The bindings of both kinds, in all namespaces.
     pub async fn bindings(&self) -> Result<Vec<Value>> {
         let mut all = self.list(&kind::<ClusterRoleBinding>()).await?;
         all.extend(self.list(&kind::<RoleBinding>()).await?);

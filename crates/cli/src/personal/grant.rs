@@ -115,8 +115,8 @@ pub fn table(holders: &[String], bindings: &[Value]) -> String {
     lines.concat()
 }
 
-/// It names a ServiceAccount and is the value of a label. Other names are not converted, because two people could then
-/// share an account unawares.
+/// The holder names a ServiceAccount and is the value of a label. Other names are not converted, because two people
+/// could then share an account unawares.
 pub fn holder(text: &str) -> Result<String, String> {
     if text == "default" {
         return Err("Kubernetes has its own ServiceAccount of that name; choose another".to_owned());

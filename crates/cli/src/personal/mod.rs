@@ -98,7 +98,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
 
 struct Workload {
     hosted: Option<Value>,
-    /// It has the cluster's own address or tunnel, while `accounts` may use a forwarded port.
+    /// The kubeconfig has the cluster's own address or tunnel, while `accounts` may use a forwarded port.
     admin: Kubeconfig,
     accounts: Accounts,
 }

@@ -20,18 +20,18 @@ use crate::object::{containers, is_deleting, is_true, items, label, name, text, 
 use crate::up::extend::Age;
 use crate::up::{in_seconds, patiently};
 
-/// Label: one of the three states.
+/// Label of a spare cluster: [`PREPARING`], [`FREE`] or `taken`.
 pub const STATE: &str = "k0smotron.io/spare";
 pub const PREPARING: &str = "preparing";
 pub const FREE: &str = "free";
 const TAKEN: &str = "taken";
-/// Label: the digest of the recipe.
+/// Label of a spare cluster: the digest of the recipe.
 pub const RECIPE: &str = "k0smotron.io/recipe";
-/// Annotation: the [`Fingerprint`].
+/// Annotation of a spare cluster: the [`Fingerprint`].
 const PARTS: &str = "k0smotron.io/recipe-parts";
-/// Annotation: the digest of its pods and their restarts, from before it was prepared.
+/// Annotation of a spare cluster: the digest of its pods and their restarts, from before it was prepared.
 const PODS: &str = "k0smotron.io/spare-pods";
-/// Annotation: the random ID of the keeper that has made it, or of whoever has taken it.
+/// Annotation of a spare cluster: the random ID of the keeper that has made it, or of whoever has taken it.
 const HOLDER: &str = "k0smotron.io/claimed-by";
 
 pub struct Spare {
@@ -111,7 +111,7 @@ impl Spare {
         serde_json::from_str(self.annotation(PARTS)).unwrap_or_default()
     }
 
-    /// Whether it is still as it was prepared.
+    /// Whether the spare is still as it was prepared.
     pub fn is_sound(&self, pods: &[Value]) -> bool {
         is_true(&self.hosted, available::TYPE) && self.annotation(PODS) == digest_of_pods(self.name(), pods)
     }

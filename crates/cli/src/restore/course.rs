@@ -16,9 +16,9 @@ pub enum Next {
     Confirm(String),
     /// The manager leaves it to the user to delete PVCs.
     DeleteVolumes,
-    /// The same for all controller Machines.
+    /// The manager leaves it to the user to delete all controller Machines.
     DeleteMachines,
-    /// The same for pods that keep deleted PVCs alive.
+    /// The manager leaves it to the user to delete pods that keep deleted PVCs alive.
     DeletePods,
     /// Nothing has changed, so the request can be withdrawn.
     Refused(String),
@@ -122,7 +122,7 @@ impl Course {
         Next::Wait(step(shown))
     }
 
-    /// Whether it is new.
+    /// Whether the stage is new.
     fn reach(&mut self, stage: Stage) -> bool {
         let is_new = self.stage < stage;
         self.stage = self.stage.max(stage);

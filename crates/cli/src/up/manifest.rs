@@ -17,7 +17,6 @@ pub fn in_seconds(time: Duration) -> String {
     format!("{}s", time.as_millis().div_ceil(1000))
 }
 
-/// Parses the argument.
 pub fn name(text: &str) -> Result<String, &'static str> {
     if text.len() > LABEL_LIMIT {
         Err("use at most 63 characters, because Services are named after the cluster")

@@ -30,7 +30,8 @@ impl Script {
         read().with_context(|| format!("cannot use --prepare {}", path.display()))
     }
 
-    /// Its output goes to standard error, because standard output has only the result. It is killed if the future is dropped.
+    /// The script's output goes to standard error, because standard output has only the result. It is killed if the
+    /// future is dropped.
     pub async fn run(&self, kubeconfig: &Kubeconfig) -> Result<()> {
         let (path, file) = (self.path.display(), access::temporary_file(kubeconfig, &std::env::temp_dir())?);
         // A spare would otherwise have another recipe than its label says.

@@ -5,7 +5,7 @@ use k0s::{Feature, Version};
 use serde_json::{Value, json};
 
 const START: &str = concat!(include_str!("overlay.sh"), include_str!("worker.sh"));
-/// It waits instead of failing, because each new probe costs CPU that the start needs.
+/// The probe waits instead of failing, because each new probe costs CPU that the start needs.
 const IS_READY: &str = r#"set -e
 exists() { for _ in $(seq 100); do ! ls $1 >/dev/null 2>&1 || return 0; sleep 0.2; done; echo "$2"; false; }
 exists '/etc/cni/net.d/*' >/dev/null || true

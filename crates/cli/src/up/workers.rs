@@ -29,7 +29,8 @@ const LEAST_CPU_LIMIT: &str = "1";
 /// What Pod Security and common policy engines say about a privileged pod.
 const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Privileged mode"];
 
-/// A change of this annotation makes the kubelet fill the token's volume now, and not a minute later.
+/// Annotation of a worker pod: a value that differs with each round. A change makes the kubelet fill the token's volume
+/// at once, and not a minute later.
 const TOKEN_ISSUED: &str = "k0smotron.io/token-issued";
 const CREATED: &str = "/metadata/creationTimestamp";
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -42,7 +43,7 @@ pub fn names(hosted: &Value, options: &Options) -> Vec<String> {
 pub struct Objects {
     pub request: Value,
     pub set: Value,
-    /// Its pod template, followed by its variants for a namespace that refuses it.
+    /// The workers' pod template, followed by its variants for a namespace that refuses it.
     templates: Vec<Value>,
 }
 

@@ -75,7 +75,7 @@ fn is_due(is_registered: bool, has_nodes: bool, server: Option<&Deployment>) -> 
     status.ready_replicas > Some(0) || (is_registered && has_worked)
 }
 
-/// Whether it is that of k0s, and does not answer.
+/// Whether the APIService is the one of k0s, and does not answer.
 fn stalls_deletions(service: &APIService) -> bool {
     let mut conditions = service.status.iter().flat_map(|it| it.conditions.iter().flatten());
     // The label stays when a user applies the APIService of another server over it.

@@ -18,7 +18,7 @@ async fn get_text(client: &Client, path: &str) -> Option<Result<String, String>>
     get_within(TIMEOUT, client, path).await
 }
 
-/// The same with another time limit.
+/// Like `get_text`, with another time limit.
 pub(super) async fn get_within(
     limit: Duration,
     client: &Client,

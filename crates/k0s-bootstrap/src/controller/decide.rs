@@ -25,9 +25,9 @@ pub enum Step {
 /// What a controller does when it first starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// It initializes a new cluster.
+    /// The controller initializes a new cluster.
     Initialize,
-    /// It joins the cluster.
+    /// The controller joins the cluster.
     Join,
 }
 
@@ -51,7 +51,7 @@ impl Start {
 pub enum Wait {
     /// The end of its Machine.
     Deletion,
-    /// These Secrets with keys of the Cluster.
+    /// The controller waits for these Secrets with keys of the Cluster.
     Keys(Vec<String>),
     /// The manifest of the tunnel client.
     Tunnel,

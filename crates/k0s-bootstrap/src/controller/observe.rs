@@ -34,7 +34,7 @@ pub struct Observed {
     pub lacks_tunnel: bool,
     /// The Secret from which this controller restores its cluster.
     pub restores_from: Option<String>,
-    /// Its control plane wants no key of a CA in its data.
+    /// The Machine's control plane wants no key of a CA in its data.
     #[serde(default)]
     pub joins_without_keys: bool,
     /// The Machine in the init lock. Read only while the cluster is not initialized.
@@ -81,7 +81,7 @@ impl Peer {
         })
     }
 
-    /// Whether it has joined and not left.
+    /// Whether the controller has joined and not left.
     pub fn is_member(&self) -> bool {
         self.joined_at.as_deref().is_some_and(|at| at != api::records::LEFT)
     }

@@ -24,7 +24,7 @@ fn first(changes: Value) -> Observed {
     changed(json!({}), changes)
 }
 
-/// The same for a controller that joins.
+/// A controller that joins and needs nothing more, with some facts changed.
 pub(super) fn joining(changes: Value) -> Observed {
     let peers = [member("InternalIP", "10.0.0.2")];
     changed(json!({"lock": null, "peers": peers, "workload": {"Yes": null}}), changes)

@@ -160,7 +160,7 @@ fn labelled<S: Spec>(configs: &Cache<S::Kind>, namespace: &str, cluster: &str) -
     found.iter().map(|entry| entry.key()).collect()
 }
 
-/// Those of them that have no data yet.
+/// The configs of a Cluster that have no data yet.
 pub fn without_data<S: Spec>(configs: &Cache<S::Kind>, namespace: &str, cluster: &str) -> Vec<Key> {
     let waits = |config: &S::Kind| S::of(config).1.is_none_or(|status| status.data_secret_name.is_none());
     let mut keys = labelled::<S>(configs, namespace, cluster);

@@ -62,7 +62,7 @@ pub fn fill(config: &mut ClusterConfig, own_etcd: bool) {
     }
 }
 
-/// These arguments with the kubelet's address. It comes first, so that the user's own flag wins.
+/// Adds the kubelet's address to the arguments. The address comes first, so that the user's own flag wins.
 pub fn with_node_ip(parts: &Parts<'_>, role: Role, words: &[String]) -> Vec<String> {
     let ours = parts.spec.node_address.filter(|_| has_kubelet(role, words));
     ours.map(|_| format!("--kubelet-extra-args=--node-ip={PLACEHOLDER}"))

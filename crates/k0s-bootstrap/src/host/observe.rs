@@ -35,12 +35,10 @@ use super::{Hosts, Spec};
 pub struct HostFacts<S: Default> {
     /// The time of the reconcile.
     pub now: Timestamp,
-    /// The config.
     pub config: ConfigFacts<S>,
-    /// Its validation errors.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<ValidationError>,
-    /// Its status as written before.
+    /// The config's status as written before.
     #[serde(default)]
     pub status: ConfigStatus,
     /// The Machine or MachinePool that owns it.
@@ -76,21 +74,17 @@ pub struct HostFacts<S: Default> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ConfigFacts<S: Default> {
-    /// Its name, which the Secret with the data has too.
+    /// The config's name, which the Secret with the data has too.
     pub name: String,
-    /// Its namespace.
     pub namespace: String,
-    /// Its uid, from which the id of its token is derived.
+    /// The config's uid, from which the id of its token is derived.
     pub uid: String,
-    /// Its generation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<i64>,
-    /// It is being deleted.
     pub deleting: bool,
     /// The value of its watch-filter label, which the Secret gets too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub watch_filter: Option<String>,
-    /// Its spec.
     pub spec: S,
 }
 
@@ -98,13 +92,12 @@ pub struct ConfigFacts<S: Default> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct OwnerFacts {
-    /// It is a MachinePool: hosts are added at any time, and keep their own names.
+    /// The owner is a MachinePool: hosts are added at any time, and keep their own names.
     pub pool: bool,
-    /// Its name.
     pub name: String,
-    /// Its Cluster.
+    /// The owner's Cluster.
     pub cluster: String,
-    /// Its Kubernetes version.
+    /// The owner's Kubernetes version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// The versions that its kubelets report, unless an update in place is changing that.
@@ -115,13 +108,12 @@ pub struct OwnerFacts {
     /// The Node that Cluster API has found for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// It is being deleted.
     pub deleting: bool,
-    /// It has the pre-terminate hook of a K0sControlPlane.
+    /// The Machine has the pre-terminate hook of a K0sControlPlane.
     pub held: bool,
-    /// Its infrastructure is a RemoteMachine.
+    /// The Machine's infrastructure is a RemoteMachine.
     pub remote: bool,
-    /// Its infrastructure object.
+    /// The Machine's infrastructure object.
     pub infrastructure: ContractVersionedObjectReference,
     /// The Secret from which a MachinePool takes its data.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -132,38 +124,36 @@ pub struct OwnerFacts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClusterFacts {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
     /// The id of its workload cluster, once that has answered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
-    /// Its infrastructure is provisioned.
+    /// The Cluster's infrastructure is provisioned.
     pub infrastructure_provisioned: bool,
-    /// Its endpoint as `host:port`, with brackets around an IPv6 address.
+    /// The Cluster's endpoint as `host:port`, with brackets around an IPv6 address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// Its control plane accepts requests.
+    /// The Cluster's control plane accepts requests.
     pub control_plane_initialized: bool,
     /// The oldest version that its control plane runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// Its control plane runs in pods of this management cluster.
+    /// The Cluster's control plane runs in pods of this management cluster.
     pub hosted: bool,
-    /// Its pods have addresses of both families.
+    /// The Cluster's pods have addresses of both families.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub dual_stack: bool,
-    /// Its hosted control plane is hibernated.
+    /// The Cluster's hosted control plane is hibernated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hibernated: bool,
     /// Why no worker may join its hosted control plane yet, and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address_needed: Option<String>,
-    /// It was taken over, so a shell reads the arguments. Known only while data may have to be made.
+    /// The Cluster was taken over, so a shell reads the arguments. Known only while data may have to be made.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub shell_arguments: bool,
-    /// It has the annotation of [`api::legacy_jinja`].
+    /// The Cluster has the annotation of [`api::legacy_jinja`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub legacy_jinja: bool,
 }
@@ -172,14 +162,13 @@ pub struct ClusterFacts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DataFacts {
-    /// Its uid.
     pub uid: String,
     /// The config controls it, or nothing does.
     pub ours: bool,
-    /// Its metadata, if it was made for this config and its owner reference is lost or outdated.
+    /// The Secret's metadata, if it was made for this config and its owner reference is lost or outdated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to_take_back: Option<ObjectMeta>,
-    /// It contains data.
+    /// The Secret contains data.
     pub complete: bool,
     /// The size of that data in bytes.
     pub size: usize,

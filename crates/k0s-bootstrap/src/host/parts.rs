@@ -12,7 +12,6 @@ use super::observe::{HostFacts, OwnerFacts};
 /// What the bootstrap data is made of.
 #[derive(Clone, Debug)]
 pub struct Parts<'a> {
-    /// The spec.
     pub spec: HostSpec<'a>,
     /// The version of k0s; `None` is the latest, for the first controller of a cluster without any version.
     pub version: Option<Version>,
@@ -28,7 +27,7 @@ pub struct Parts<'a> {
     pub machine: Option<&'a str>,
     /// The user's arguments of `k0s install`.
     pub words: Vec<String>,
-    /// The same as they were written.
+    /// The user's arguments of `k0s install` as they were written.
     pub given: Vec<k0s::Word>,
     /// The host's shell expands them, and the URL of the download.
     pub shell_expansion: bool,
@@ -39,9 +38,8 @@ pub struct Parts<'a> {
 /// A file of the user.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FilePart {
-    /// Its absolute path.
+    /// The file's absolute path.
     pub path: String,
-    /// Its mode.
     pub permissions: Permissions,
     /// Whether cloud-init renders it as a template.
     pub rendering: Rendering,

@@ -19,7 +19,8 @@ use super::{Spec, secret, size, status};
 pub const CONTENT_RETRY: Duration = Duration::from_secs(15);
 /// When a workload cluster that does not answer is asked again.
 const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(15);
-/// The same for a controller. A new cluster often misses its first request, and all further joins wait meanwhile.
+/// When a workload cluster that does not answer is asked again for a controller. A new cluster often misses its first
+/// request, and all further joins wait meanwhile.
 const CONTROLLER_RETRY: Duration = Duration::from_secs(5);
 /// When the plan is made again after a token was to be extended or removed, in case that this failed. The first attempt
 /// is half an hour before the token expires.
@@ -29,7 +30,6 @@ const MOST_WARNINGS: usize = 5;
 
 pub type HostPlan<How> = Plan<ConfigStatus, Action<How>>;
 
-/// What follows.
 pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How> {
     match step {
         HostStep::Leave => Plan::nothing("Leave", "the config is being deleted"),
@@ -134,7 +134,7 @@ pub fn report<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Cond
     }
 }
 
-/// The same with a warning event.
+/// Like `report`, with a warning event.
 fn warn<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Condition) -> HostPlan<How> {
     Plan { events: vec![Event::of(&data, true)], ..report(facts, step, data) }
 }

@@ -31,7 +31,7 @@ struct IssuedToken {
     /// The uid of the config.
     config: String,
     cluster: Key,
-    /// Its Machine or MachinePool.
+    /// The token's Machine or MachinePool.
     owner: Option<Key>,
     hosted: bool,
     id: String,

@@ -31,7 +31,6 @@ pub const REMOVED: &str = "removed";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TokenRecord {
-    /// Its id.
     pub id: String,
     /// When it expires; `None` if it was deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -48,7 +47,6 @@ impl TokenRecord {
         Some(Self { id, expires })
     }
 
-    /// The annotations.
     pub fn annotations(&self) -> BTreeMap<String, String> {
         let expires = self.expires.map_or_else(|| REMOVED.to_owned(), |at| at.to_string());
         BTreeMap::from([

@@ -18,14 +18,14 @@ pub enum Step {
     Wait(Wait),
     /// Several Nodes fit equally well. With a wrong guess Cluster API would drain the Node of another Machine.
     Ambiguous {
-        /// Their names.
+        /// The Nodes' names.
         nodes: Vec<String>,
     },
     /// The Node that fits has another provider ID.
     Mismatch {
         /// The name of the Node.
         node: String,
-        /// Its provider ID.
+        /// The Node's provider ID.
         found: String,
     },
     /// Delete the Node of a former Machine on the same host. Cluster API gives that up after ten seconds without an
@@ -42,7 +42,6 @@ pub enum Step {
     },
     /// Set the label of the Node and, if it has none, the provider ID.
     Link {
-        /// The Node.
         node: NodeFact,
         /// The provider ID, if the Node has none.
         provider_id: Option<String>,
@@ -63,7 +62,7 @@ pub enum Wait {
 /// How well a Node fits a Machine, from the weakest to the strongest (C-51).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Strength {
-    /// They have an address in common.
+    /// The Machine and the Node have an address in common.
     Address,
     /// The Node has the name of the Machine.
     Name,

@@ -40,7 +40,6 @@ pub struct Options {
     pub links_pools: bool,
 }
 
-/// The controller.
 pub(crate) struct NodeLink {
     clusters: Cache<Cluster>,
     pools: Option<Cache<MachinePool>>,

@@ -21,7 +21,6 @@ use super::decide::{Step, before_reads, strength};
 pub struct Observed {
     /// The time of the reconcile.
     pub now: Timestamp,
-    /// The Machine.
     pub machine: MachineFacts,
     /// The Nodes of its workload cluster that may be the Node of the Machine. Read only while that is open.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -32,30 +31,25 @@ pub struct Observed {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MachineFacts {
-    /// Its name.
     pub name: String,
-    /// Its namespace.
     pub namespace: String,
-    /// Its uid.
     pub uid: String,
-    /// Its `resourceVersion`.
+    /// The Machine's `resourceVersion`.
     pub version: String,
-    /// Its Cluster.
+    /// The Machine's Cluster.
     pub cluster: String,
     /// The control plane of that Cluster runs in pods of this management cluster.
     pub hosted: bool,
-    /// Its bootstrap config or its infrastructure is one of k0smotron's kinds.
+    /// The Machine's bootstrap config or its infrastructure is one of k0smotron's kinds.
     pub ours: bool,
-    /// It is a k0s controller without a kubelet, so it has no Node.
+    /// The Machine is a k0s controller without a kubelet, so it has no Node.
     pub nodeless: bool,
-    /// It is being deleted.
     pub deleting: bool,
-    /// It or its Cluster is paused.
+    /// The Machine or its Cluster is paused.
     pub paused: bool,
     /// `spec.providerID`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider_id: Option<String>,
-    /// Its addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<String>,
     /// The Node that Cluster API found for it.
@@ -68,7 +62,7 @@ pub struct MachineFacts {
     /// Since when that is so while Cluster API reaches the cluster. During an outage it knows nothing of any Node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_since: Option<Timestamp>,
-    /// It has the annotation with which Cluster API skips the drain.
+    /// The Machine has the annotation with which Cluster API skips the drain.
     pub skips_drain: bool,
     /// Our condition, if it exists.
     #[serde(skip_serializing_if = "Option::is_none")]

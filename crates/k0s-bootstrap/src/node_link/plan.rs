@@ -12,7 +12,6 @@ use super::status::condition;
 
 type LinkPlan = Plan<(), Action>;
 
-/// What follows.
 pub fn plan(observed: &Observed) -> LinkPlan {
     let machine = &observed.machine;
     match decide(observed) {

@@ -30,7 +30,7 @@ type Facts = HostFacts<K0sWorkerConfigSpec>;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CopyFacts {
     uid: String,
-    /// It has the data of the original, and the config as its owner.
+    /// The copy has the data of the original, and the config as its owner.
     current: bool,
 }
 
@@ -67,7 +67,7 @@ pub async fn observe(
     Ok(copies.collect())
 }
 
-/// Names the wanted copy as soon as it has the data, and never the original in the meantime.
+/// Names the desired copy as soon as it has the data, and never the original in the meantime.
 pub fn name_in(status: &mut ConfigStatus, observed: &Observed) {
     let Some(name) = desired(&observed.host) else { return };
     let is_ready = observed.copies.get(name).is_some_and(|copy| copy.current);
@@ -76,7 +76,7 @@ pub fn name_in(status: &mut ConfigStatus, observed: &Observed) {
     status.data_secret_name = name.cloned();
 }
 
-/// Keeps the wanted copy and the records current, and deletes the copies that nothing refers to.
+/// Keeps the desired copy and the records current, and deletes the copies that nothing refers to.
 pub fn upkeep(observed: &Observed) -> Vec<Effect<Action<Write>>> {
     let facts = &observed.host;
     let pool = facts.owner.as_ref().filter(|owner| owner.pool);
@@ -132,7 +132,7 @@ fn downloads_another(setup: &NodeSetup, version: &str) -> bool {
     !named.is_empty() && !named.contains(&version)
 }
 
-/// Creates or corrects the wanted copy.
+/// Creates or corrects the desired copy.
 pub async fn write(
     hosts: &Hosts,
     reconcile: &Reconcile<K0sWorkerConfig>,

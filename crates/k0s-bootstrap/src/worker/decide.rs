@@ -19,7 +19,7 @@ pub enum Step {
     MakeData,
     /// Replace the data of a MachinePool.
     ReplaceData,
-    /// The same only for a new token.
+    /// Replace the data of a MachinePool only to give it a new token.
     RotateToken,
     /// Record these inputs for the data of a MachinePool, and leave the data as it is.
     RecordInputs(String),

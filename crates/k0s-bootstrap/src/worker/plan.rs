@@ -20,7 +20,6 @@ const CONFIGURATION_RETRY: Duration = Duration::from_secs(5);
 /// When another worker configuration is looked for again: it appears only if the control plane is changed.
 const NOT_SERVED_RETRY: Duration = Duration::from_mins(1);
 
-/// What follows.
 pub fn plan(observed: &Observed) -> HostPlan<Write> {
     let host = &observed.host;
     let mut plan = match decide(observed) {

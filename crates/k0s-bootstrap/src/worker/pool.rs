@@ -13,11 +13,11 @@ const OUTDATED: &str = "outdated";
 
 /// How existing data relates to its inputs.
 pub enum Data {
-    /// It fits them, or is never replaced.
+    /// The data fits the pool's version and config, or is never replaced.
     Kept,
     /// The stored Secret has no record of them. This is to be recorded now.
     Unrecorded(String),
-    /// They have changed.
+    /// The pool's version or config has changed.
     Outdated,
 }
 

@@ -42,7 +42,7 @@ fn ready() -> Value {
     })
 }
 
-/// The same with some facts changed; `null` removes one.
+/// The worker of `ready` with some facts changed; `null` removes one.
 fn with(changes: Value) -> Observed {
     let mut value = ready();
     merge(&mut value, changes);

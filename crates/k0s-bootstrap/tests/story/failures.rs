@@ -106,7 +106,7 @@ async fn a_paused_cluster_gets_no_data_until_it_is_resumed() -> Result<()> {
     Ok(())
 }
 
-/// Its provider ID is not changed (C-51).
+/// The Node's provider ID is not changed (C-51).
 #[tokio::test]
 async fn a_node_with_another_provider_id_is_reported_on_the_machine_until_it_is_replaced() -> Result<()> {
     let world = World::new().await?;

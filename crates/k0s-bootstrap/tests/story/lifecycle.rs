@@ -96,8 +96,8 @@ async fn a_worker_gets_its_data_joins_is_linked_and_leaves_no_token_behind() -> 
     Ok(())
 }
 
-/// It is extended while the Machine has no Node, even after the workload cluster has removed it, and is deleted with
-/// its config.
+/// The token is extended while the Machine has no Node, even after the workload cluster has removed it, and is deleted
+/// with its config.
 #[tokio::test]
 async fn c34_a_token_is_valid_as_long_as_its_machine_may_need_it() -> Result<()> {
     let world = World::new().await?;

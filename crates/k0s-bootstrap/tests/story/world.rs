@@ -58,7 +58,7 @@ impl World {
         Self::start_filtered(client, namespace, None)
     }
 
-    /// The same with `--watch-filter`.
+    /// Like `start`, with `--watch-filter`.
     pub fn start_filtered(client: Client, namespace: &str, watch_filter: Option<String>) -> Process {
         let stop = CancellationToken::new();
         let scope = Scope { namespaces: vec![namespace.to_owned()], watch_filter };
@@ -168,7 +168,7 @@ impl World {
         self.reason_of(namespace, ("K0sWorkerConfig", "w1"), type_, reason).await
     }
 
-    /// The same for any config.
+    /// Like `reason`, for any config.
     pub async fn reason_of(
         &self,
         namespace: &str,

@@ -17,7 +17,7 @@ use workload::keys::Purpose;
 
 use crate::observed::{Observed, OwnMachine, annotations};
 
-/// On a Machine: [`Adopted`] as JSON.
+/// Annotation on a Machine: [`Adopted`] as JSON.
 pub const ADOPTED: &str = "k0smotron.io/adopted";
 
 #[derive(Default, Serialize, Deserialize)]
@@ -53,7 +53,7 @@ impl OwnMachine {
         serde_json::from_str(self.infrastructure.as_ref()?.annotation(INSTALLATION)?).ok()
     }
 
-    /// Whether its infrastructure provider has told all that it will.
+    /// Whether the Machine's infrastructure provider has told all that it will.
     pub fn is_host_known(&self) -> bool {
         let status = self.object.status.as_ref();
         let provisioned = status.and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
@@ -97,7 +97,7 @@ impl Observed {
     }
 }
 
-/// On the control plane, by users: only report what an adoption would do.
+/// Annotation of the control plane, by users: with any value but `false`, only report what an adoption would do.
 pub const REPORT: &str = "k0smotron.io/adoption-report";
 
 /// The suffix of that Secret.

@@ -29,7 +29,7 @@ pub fn message(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
     }
 }
 
-/// Those who have not asked for the report get it too.
+/// Users who have not asked for the report get it too.
 pub fn events(observed: &Observed, facts: &Facts, step: &Step) -> Vec<Event> {
     if !matches!(step, Step::Report | Step::Commit) {
         return Vec::new();

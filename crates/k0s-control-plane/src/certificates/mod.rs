@@ -26,7 +26,8 @@ const NO_VERSION: &str = "v0.0.0";
 /// Time to read the warning before a controller of another implementation is first restarted.
 const AFTER_TAKE_OVER: SignedDuration = SignedDuration::from_hours(24);
 
-/// The same for a controller that is due when a manager first sees it. It gets at most half of the time that is left.
+/// Time to read the warning before the restart of a controller that is due when a manager first sees it. It gets at
+/// most half of the time that is left.
 const GRACE: SignedDuration = SignedDuration::from_hours(7 * 24);
 const UPDATE_IS_DUE: &str = "not all controllers run spec.version";
 

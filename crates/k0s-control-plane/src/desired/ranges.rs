@@ -14,7 +14,7 @@ use crate::action::Action;
 use crate::observed::{Observed, OwnMachine, patch};
 use crate::rollout::up_to_date;
 
-/// Those of the controllers. Their configs come first, because only these have the second address family.
+/// The ranges of the controllers. Their configs come first, because only these have the second address family.
 pub fn running(observed: &Observed) -> Option<Ranges> {
     let recorded = observed.object.annotations().get(KEPT_RANGES).filter(|_| observed.is_initialized());
     let fixed = || {

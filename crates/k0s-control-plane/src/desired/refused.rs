@@ -19,8 +19,8 @@ pub fn impossible_change(observed: &Observed) -> Option<String> {
         .or_else(|| refused_config(observed).filter(|_| !adoption::keeps_config(observed)))
 }
 
-/// The same for a new controller. A deleted Machine that is too old does not count, because it may be held until its
-/// replacement has joined.
+/// Like `impossible_change`, for a new controller. A deleted Machine that is too old does not count, because it may be
+/// held until its replacement has joined.
 pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
     // The first controller of a restore joins nobody, so it may also undo an upgrade.
     if observed.restore.record.run_in(restore::stored::Phase::Checked).is_some() {
@@ -136,7 +136,7 @@ fn installed_too_old(observed: &Observed, machines: &[&OwnMachine], why: &Upgrad
     ))
 }
 
-/// The same for the k0s configuration alone.
+/// Why the k0s configuration alone is refused.
 pub fn refused_config(observed: &Observed) -> Option<String> {
     let desired = &observed.desired.as_ref()?.config;
     let desired = fixed(observed.object.spec.storage(), desired);

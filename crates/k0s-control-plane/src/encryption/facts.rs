@@ -14,7 +14,7 @@ use crate::observed::{Observed, OwnMachine};
 #[derive(Clone, Default)]
 pub struct Facts {
     pub secret: Option<Arc<Entry<SecretFact>>>,
-    /// The stamps on bootstrap Secrets, by the name of the Machine.
+    /// The fingerprints on bootstrap Secrets, by the name of the Machine.
     pub rendered: BTreeMap<String, String>,
     /// A Snapshot that is being taken.
     pub snapshot: Option<String>,

@@ -31,7 +31,6 @@ use crate::restore::stored::Phase;
 /// A key Secret that a user brings back may lack the label by which it is watched.
 const LOOK_FOR_KEYS: Duration = Duration::from_secs(15);
 
-/// The next step.
 pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let members = Members::of(facts);
     let has_strangers = !observed.others.is_empty()
@@ -173,7 +172,7 @@ fn other_keys(machine: &OwnMachine) -> Option<String> {
     })
 }
 
-/// Copies the stamp of the bootstrap data to the Machine, which outlives that.
+/// Copies the fingerprint of the bootstrap data to the Machine, which outlives that.
 pub fn record(observed: &Observed, machine: &OwnMachine) -> Option<Effect<Action>> {
     let fingerprint = observed.keyring.fingerprint(machine);
     (machine.annotation(ENCRYPTION_KEYS).unwrap_or(Keyring::PLAIN) != fingerprint)

@@ -61,7 +61,7 @@ impl Observed {
         self.machines.iter().filter(|it| self.is_founded() && matches!(it.record(), JoinRecord::Joining(_)))
     }
 
-    /// Whether its host has given up the join, or it has had its time.
+    /// Whether the Machine's host has given up the join, or it has had its time.
     pub fn has_failed_to_join(&self, machine: &OwnMachine) -> bool {
         let JoinRecord::Joining(since) = machine.record() else { return false };
         self.is_founded()

@@ -34,7 +34,7 @@ impl LostQuorum {
         Self::unless_quorum(running, voters)
     }
 
-    /// The same by etcd's own lists, which also have the members that failed joins have left.
+    /// Like `of`, from etcd's own lists, which also have the members that failed joins have left.
     pub fn of_lists(lists: &[(&OwnMachine, Vec<PeerFact>)]) -> Option<Self> {
         // A host that was replaced or cut off may have an old list.
         let voters = lists.iter().map(|(_, list)| list.iter().filter(|it| !it.is_learner).count()).min()?;

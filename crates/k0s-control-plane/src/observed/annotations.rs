@@ -13,47 +13,53 @@ pub use api::records::CREATED_FROM;
 pub use api::records::SKIP_ETCD_LEAVE as SKIP_LEAVE;
 pub use takeover::machines::CONFIG;
 
-/// On the control plane: `<name>@<generation>` of the Machine that is being created.
+/// Annotation on the control plane: `<name>@<generation>` of the Machine that is being created.
 pub const CREATING: &str = "k0smotron.io/creating";
-/// On the control plane: `<name>=<address>,...` of Machines that were released without having joined.
+/// Annotation on the control plane: `<name>=<address>,...` of Machines that were released without having joined.
 pub const DANGLING: &str = "k0smotron.io/dangling";
-/// On the control plane: the failure domains in which a missing member has got no host, as JSON. The next join ends it.
+/// Annotation on the control plane: the failure domains in which a missing member has got no host, as JSON. The next
+/// join ends it.
 pub const FAILED_DOMAINS: &str = "k0smotron.io/failed-domains";
-/// On the control plane: the number of controllers that a repair restores while the spec is unusable.
+/// Annotation on the control plane: the number of controllers that a repair restores while the spec is unusable.
 pub const REPAIR_TO: &str = "k0smotron.io/repair-to";
-/// On the control plane, by users: a new value confirms that those have left no member in etcd.
+/// Annotation of the control plane, by users: any new value confirms that the Machines in [`DANGLING`] have left no
+/// member in etcd.
 pub const RETRY_JOIN: &str = "k0smotron.io/retry-join";
-/// On the control plane: the last value of that which was followed.
+/// Annotation of the control plane: the last value of [`RETRY_JOIN`] that was followed.
 pub const RETRIED_JOIN: &str = "k0smotron.io/retried-join";
-/// On the control plane, by users: the digest of a new address at which the database of this cluster is.
+/// Annotation on the control plane, by users: the digest of a new address at which the database of this cluster is.
 pub const SAME_DATABASE: &str = "k0smotron.io/same-database";
-/// On the control plane, by users: a new endpoint of the Cluster that the clients of its tunnel may use, as `host:port`.
+/// Annotation on the control plane, by users: a new endpoint of the Cluster that the clients of its tunnel may use, as
+/// `host:port`.
 pub const TUNNEL_ENDPOINT: &str = "k0smotron.io/tunnel-endpoint";
-/// On the control plane, by users: outdated Machines are neither replaced nor updated.
+/// Annotation of the control plane, by users: with any value but `false`, outdated Machines are neither replaced nor
+/// updated.
 pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
-/// On a Machine that writes an audit log: the digest of `spec.audit.rules`.
+/// Annotation on a Machine that writes an audit log: the digest of `spec.audit.rules`.
 pub const AUDIT_RULES: &str = "k0smotron.io/audit-rules";
-/// On a Machine: since when its controller has been dead, or its infrastructure machine gone.
+/// Annotation on a Machine: since when its controller has been dead, or its infrastructure machine gone.
 pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
-/// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. A control plane whose
-/// stored Machines lack it gets neither (I-21).
+/// Annotation on a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. A
+/// control plane whose stored Machines lack it gets neither (I-21).
 pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
-/// On a Machine: the endpoint for which it was set up, as `host:port`. It is written when the Cluster gets another one.
+/// Annotation on a Machine: the endpoint for which it was set up, as `host:port`. It is written when the Cluster gets
+/// another one.
 pub const FORMER_ENDPOINT: &str = "k0smotron.io/former-endpoint";
-/// On a Machine: since when it has had bootstrap data and a host.
+/// Annotation on a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
-/// On a Machine, by users: its uid, which confirms that even if it is the last controller.
+/// Annotation of a Machine, by users: its uid, which confirms that it is released without a leave even if it is the
+/// last controller.
 pub const DISCARD: &str = "k0smotron.io/discard-last-controller";
-/// On a Machine: the digest of the user's node-local configuration for which it needs no change.
+/// Annotation on a Machine: the digest of the user's node-local configuration for which it needs no change.
 pub const NODE_LOCAL_CONFIG: &str = "k0smotron.io/node-local-config";
-/// On a Machine that was due when a manager first saw it: its certificates are not renewed before this time.
+/// Annotation on a Machine that was due when a manager first saw it: its certificates are not renewed before this time.
 pub const RENEWAL_NOT_BEFORE: &str = "k0smotron.io/renewal-not-before";
-/// On a Machine: the metadata and settings that it got from `machineTemplate`, as JSON.
+/// Annotation on a Machine: the metadata and settings that it got from `machineTemplate`, as JSON.
 pub const TEMPLATE: &str = "k0smotron.io/machine-template";
-/// On a Machine: its storage and network, which its successors must have too, as JSON.
+/// Annotation on a Machine: its storage and network, which its successors must have too, as JSON.
 pub const FIXED: &str = "k0smotron.io/storage-and-network";
-/// On a Machine: identifies the manifest of the tunnel client that it gets. On the Secret with that manifest: its settings,
-/// as JSON.
+/// Annotation on a Machine: identifies the manifest of the tunnel client that it gets. On the Secret with that
+/// manifest: its settings, as JSON.
 pub const TUNNEL: &str = "k0smotron.io/tunnel";
 
 type Annotations = BTreeMap<String, String>;

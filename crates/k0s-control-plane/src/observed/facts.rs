@@ -30,7 +30,7 @@ pub struct Part {
     pub uid: String,
     /// The control plane owns it, and no Machine has taken it over.
     pub ours: bool,
-    /// It comes from a backup, and its Machine may still arrive.
+    /// The part comes from a backup, and its Machine may still arrive.
     pub is_restored: bool,
     pub deleting: bool,
 }

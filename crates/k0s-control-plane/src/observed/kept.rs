@@ -28,7 +28,7 @@ pub struct Config {
     pub is_dynamic: bool,
     /// The controller does not read `k0s`.
     pub has_own_file: bool,
-    /// Its tunnel, in case the Go implementation has created it.
+    /// The config's tunnel, in case the Go implementation has created it.
     pub tunnel: Option<takeover::tunnel::Kept>,
     /// Why it is not ready.
     pub problem: Option<String>,
@@ -38,15 +38,15 @@ pub struct Config {
 #[derive(Clone, Default)]
 pub struct Infrastructure {
     pub addresses: Vec<MachineAddress>,
-    /// It has a provider ID or an address, or is provisioned.
+    /// The infrastructure machine has a provider ID or an address, or is provisioned.
     pub shows_host: bool,
     /// Why its provider has failed to create the host.
     pub refusal: Option<String>,
-    /// Its status was written after the deletion of its Machine.
+    /// The infrastructure machine's status was written after the deletion of its Machine.
     pub knows_of_deletion: bool,
     /// A RemoteMachine is running the bootstrap commands.
     pub bootstrapping: bool,
-    /// It is a RemoteMachine whose host the manager reaches over SSH.
+    /// The infrastructure machine is a RemoteMachine whose host the manager reaches over SSH.
     pub has_login: bool,
     /// When they succeeded, or else when they were first tried.
     pub bootstrapped: Option<Timestamp>,

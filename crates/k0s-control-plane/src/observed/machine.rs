@@ -30,7 +30,7 @@ pub struct OwnMachine {
     pub infrastructure: Option<Arc<Entry<Infrastructure>>>,
     /// The infrastructure machine was found, or is known not to exist.
     pub infrastructure_read: bool,
-    /// The same for the config.
+    /// The config was found, or is known not to exist.
     pub config_read: bool,
     /// The kind of the infrastructure machine.
     pub infrastructure_kind: Option<ApiResource>,
@@ -58,7 +58,7 @@ impl OwnMachine {
         self.infrastructure_read && self.config_read
     }
 
-    /// Its infrastructure machine and its config, with their uids.
+    /// The Machine's infrastructure machine and its config, with their uids.
     pub fn parts(&self) -> impl Iterator<Item = (ObjectId, String)> + use<> {
         let id = |resource, name: &str| ObjectId {
             resource,
@@ -94,7 +94,7 @@ impl OwnMachine {
             .map_or(self.infrastructure_read && !self.awaits_restore(), |it| it.deleting())
     }
 
-    /// It has had a host, but in this management cluster Cluster API has never seen its infrastructure machine.
+    /// The Machine has had a host, but in this management cluster Cluster API has never seen its infrastructure machine.
     fn awaits_restore(&self) -> bool {
         let observed =
             self.object.status.as_ref().and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
@@ -121,7 +121,7 @@ impl OwnMachine {
             && matches!(self.record(), JoinRecord::Joined(_))
     }
 
-    /// It is deleted and no longer held, so it only waits for the clean-up of its host, which may never end.
+    /// The Machine is deleted and no longer held, so it only waits for the clean-up of its host, which may never end.
     pub fn is_released(&self) -> bool {
         self.object.is_deleting() && !self.has(ANNOTATION_CONTROL_PLANE_HOOK)
     }
@@ -135,7 +135,7 @@ impl OwnMachine {
         }
     }
 
-    /// It is deleted and held, and its RemoteMachine may start k0s at any moment.
+    /// The Machine is deleted and held, and its RemoteMachine may start k0s at any moment.
     pub fn is_held_while_starting(&self) -> bool {
         let unread = !self.infrastructure_read && self.is_remote();
         let bootstrapping = self.infrastructure.as_ref().map_or(unread, |it| it.fact.bootstrapping);
@@ -192,7 +192,7 @@ impl OwnMachine {
         self.infrastructure.as_ref()?.fact.refusal.as_deref().filter(|_| self.shows_no_host())
     }
 
-    /// Its RemoteMachine has not touched the host, and will not because the Machine is deleted.
+    /// The Machine's RemoteMachine has not touched the host, and will not because the Machine is deleted.
     pub fn will_not_start(&self) -> bool {
         let confirmed = self.infrastructure.as_ref().is_some_and(|it| it.fact.knows_of_deletion);
         self.object.is_deleting() && !self.can_join() && confirmed

@@ -61,9 +61,9 @@ pub struct Observed {
     pub parts: Vec<Part>,
     /// What a new Machine would lack. It is read only when one is due.
     pub missing: Option<(cluster_api::Reason, String)>,
-    /// It is read only while it may have to be released.
+    /// The init lock is read only while it may have to be released.
     pub init_lock: Option<InitLock>,
-    /// Its metadata, at any time.
+    /// The init lock's metadata, at any time.
     pub cached_lock: Option<Arc<Entry<()>>>,
     /// `None` inside while the watches begin.
     pub workload: Reach<Option<Controllers>>,

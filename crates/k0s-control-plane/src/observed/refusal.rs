@@ -18,7 +18,7 @@ const REASONS: [&str; 8] = [
     "ImagePullFailed",
     "Unschedulable",
 ];
-/// The same among the values of `failureReason` in contract v1beta1.
+/// The values of `failureReason` in contract v1beta1 that stand for the same failures as [`REASONS`].
 const TERMINAL: [&str; 2] = ["InvalidConfiguration", "InsufficientResources"];
 const LISTS: [&str; 3] =
     ["/status/conditions", "/status/v1beta2/conditions", "/status/deprecated/v1beta1/conditions"];

@@ -61,7 +61,7 @@ fn of_its_template(machine: &OwnMachine) -> Option<&'static str> {
 }
 
 fn first_value(observed: &Observed) -> &'static str {
-    /// Their providers find controllers by the empty value.
+    /// The providers of these kinds find controllers by the empty value.
     const KINDS: [&str; 4] = ["DockerMachine", "DevMachine", "HCloud", "Hetzner"];
     let in_topology = observed.cluster.as_ref().is_some_and(|it| it.topology_version().is_some());
     let is_needed = |value: &str| observed.health_checks.iter().any(|check| check.values == [value]);

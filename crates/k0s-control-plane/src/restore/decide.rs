@@ -65,6 +65,7 @@ impl Step {
 /// 7. Delete the copy. A failure of that is only reported, but a session is waited for briefly.
 pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
     let own = &observed.restore;
+    // Without the record it is unknown whether the point of no return has passed, so no step is safe.
     if let Some(why) = &own.unreadable {
         return Step::Refuse(format!(
             "the annotation {RECORD} cannot be read ({why}); remove it together with {REINITIALIZE}"
@@ -73,9 +74,11 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
     let Some(run) = &own.record.run else { return begin(observed) };
     let asked = request(observed);
     match run.phase {
+        // The restore has replaced no data yet, so a withdrawn or changed request cancels it.
         Phase::Checking | Phase::Checked if asked.as_ref().is_none_or(|it| it.id != run.id) => {
             Step::Enter(Phase::Discarding)
         }
+        // The former data may be gone, so a withdrawn request cancels nothing. Only another request replaces this one.
         Phase::Releasing | Phase::Founding
             if asked
                 .as_ref()
@@ -84,16 +87,20 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
             Step::Enter(Phase::Discarding)
         }
         Phase::Checking => refusal(observed).unwrap_or_else(|| check(observed, run)),
+        // The check is over or cancelled. Its Job goes first, so that it cannot store a copy after the discard.
         _ if own.copy.is_some() => Step::RemoveCopyJob,
         Phase::Checked => prepare(observed).unwrap_or_else(|| commit(observed, facts)),
+        // The founder waits until all former Machines are gone, so that two databases never serve the same cluster.
         Phase::Releasing if observed.machines.is_empty() => Step::Enter(Phase::Founding),
         Phase::Releasing => Step::Release,
         Phase::Founding if observed.machines.is_empty() => {
             prepare(observed).unwrap_or_else(|| found(observed))
         }
+        // The restored database lists the former controllers. Their objects can be deleted once the founder serves.
         Phase::Founding if !observed.awaits_founder() && Members::of(facts).is_some() => Step::Tidy,
         Phase::Founding => Step::Found,
         Phase::Discarding => match own.discard.as_ref().map(|job| &job.outcome) {
+            // A missing session may pass, so record a deadline and wait until then before the copy is left behind.
             None if own.lacks_session && run.retry.is_none() => {
                 Step::RecordFailure(own.inaccessible.clone().unwrap_or_default())
             }
@@ -102,6 +109,7 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
             None => Step::StartDiscard,
             Some(Outcome::Running { .. }) => Step::WaitForDiscard,
             Some(Outcome::Done(_)) => Step::End(None),
+            // A copy that stays in the bucket loses no data, so the failure does not hold up the end of the restore.
             Some(Outcome::Failed(failure)) => Step::End(Some(failure.to_string())),
         },
     }
@@ -124,6 +132,7 @@ fn is_confirmed(observed: &Observed, id: &str) -> bool {
 fn request(observed: &Observed) -> Option<Run> {
     let snapshot = observed.object.spec.snapshot_to_restore()?;
     let id = confirmation(observed, snapshot);
+    // A new cluster has no data to lose. It needs a confirmation only if it would be a copy of a cluster that exists.
     (is_confirmed(observed, &id) || (is_new(observed) && !observed.restore.has_original)).then(|| Run {
         snapshot: snapshot.to_owned(),
         id,
@@ -166,6 +175,7 @@ fn check(observed: &Observed, run: &Run) -> Step {
     match observed.restore.copy.as_ref().map(|job| &job.outcome) {
         Some(Outcome::Done(report)) => Step::RecordCopy(report.sha256.clone()),
         Some(Outcome::Running { message, .. }) => Step::WaitForCopy(message.clone()),
+        // A failed Job is removed only after its failure is recorded, so that the cause and the delay are not lost.
         Some(Outcome::Failed(_)) if pauses => Step::RemoveCopyJob,
         Some(Outcome::Failed(failure)) => Step::RecordFailure(failure.to_string()),
         None if pauses => Step::Refuse(run.failure.clone().unwrap_or_default()),
@@ -180,8 +190,10 @@ fn prepare(observed: &Observed) -> Option<Step> {
 /// Rule 4. Without Machines there is nothing to lose.
 fn commit(observed: &Observed, facts: &membership::Facts) -> Step {
     let blocker = spec_blocker(observed).or_else(|| creation_blocker(observed));
+    // The former Machines hold the only live data, so they are not released while no successor could be created.
     match blocker.filter(|_| !observed.machines.is_empty()) {
         Some((_, why)) => Step::Refuse(why),
+        // The controller never deletes a Machine for a restore: the user gives up the data by deleting all of them.
         None if facts.active().next().is_some() => Step::WaitForUser,
         None => Step::Commit,
     }
@@ -191,6 +203,7 @@ fn commit(observed: &Observed, facts: &membership::Facts) -> Step {
 fn found(observed: &Observed) -> Step {
     let is_ready =
         observed.keyring.ring().is_some_and(|it| it.is_ready_for(observed.restore.sealed.as_ref()));
+    // The founder cannot read the restored Secrets unless the keyring has the keys of the Snapshot.
     if is_ready || observed.key_generation().is_none() { Step::Found } else { Step::RestoreKeyring }
 }
 

@@ -33,7 +33,7 @@ pub fn condition(observed: &Observed, step: &Step) -> Option<Condition> {
     Some(condition)
 }
 
-/// The same for programs.
+/// The state of the restore for programs; `None` if no restore is asked for or under way.
 pub fn status(observed: &Observed, step: &Step) -> Option<RestoreStatus> {
     let mut confirmation = None;
     of_step(observed, step, &mut confirmation)?;

@@ -10,7 +10,7 @@ use snapshot_jobs::job_name;
 
 use crate::observed::Observed;
 
-/// On the control plane: a [`RestoreRecord`] as JSON.
+/// Annotation on the control plane: a [`RestoreRecord`] as JSON.
 pub const RECORD: &str = "k0smotron.io/restore-record";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

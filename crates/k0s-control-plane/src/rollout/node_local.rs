@@ -72,8 +72,8 @@ pub fn is_pending(observed: &Observed, machine: &OwnMachine) -> bool {
     setting(observed).unwrap_or_else(is_edited) && has_drifted(observed, machine)
 }
 
-/// That edit as a patch for the file, if it needs no new Machine. One controller is never replaced for it, because its pool
-/// may have no other host.
+/// The edit of the node-local configuration as a patch for the file, if it needs no new Machine. One controller is
+/// never replaced for such an edit, because its pool may have no other host.
 pub fn patch_for_restart(observed: &Observed, machine: &OwnMachine) -> Option<Members> {
     let spec = &observed.object.spec;
     let prefers_restart = || {

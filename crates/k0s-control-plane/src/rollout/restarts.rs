@@ -78,7 +78,7 @@ pub fn purpose(observed: &Observed, name: &str) -> &'static str {
     }
 }
 
-/// Why a restart that is wanted is not due.
+/// Why a desired restart is not due.
 pub fn blocker(observed: &Observed) -> Option<(Reason, String)> {
     if let Some((machine, why)) = taken_back(observed).filter(|(it, _)| node_local::is_pending(observed, it))
     {

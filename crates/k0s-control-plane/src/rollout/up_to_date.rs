@@ -34,11 +34,11 @@ pub struct Comparison {
     pub download: bool,
     /// What only a new Machine gets.
     pub others: Vec<String>,
-    /// It was created from the present spec, and is outdated all the same.
+    /// The Machine was created from the present spec, and is outdated all the same.
     pub arrived_outdated: bool,
-    /// Its replacement would be outdated at once, too.
+    /// The Machine's replacement would be outdated at once, too.
     pub repeats: bool,
-    /// Its `k0sConfigSpec` cannot be compared.
+    /// The Machine's `k0sConfigSpec` cannot be compared.
     pub unknown: bool,
 }
 

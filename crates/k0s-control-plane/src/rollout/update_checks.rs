@@ -101,7 +101,7 @@ fn of_hosts(observed: &Observed) -> Option<String> {
     })
 }
 
-/// A Machine that is to be replaced takes its obstacles along.
+/// A Machine that is to be replaced takes its blockers along.
 fn stays(observed: &Observed, machine: &OwnMachine) -> bool {
     let mut all = observed.machines.iter().zip(up_to_date::compare(observed));
     all.any(|(it, found)| it.name() == machine.name() && found.others.is_empty())

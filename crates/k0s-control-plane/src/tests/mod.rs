@@ -76,7 +76,7 @@ pub(crate) fn with_controllers(count: usize) -> Observed {
     with_spec(count, json!({}))
 }
 
-/// The same, created from a spec with this change.
+/// Like `with_controllers`, created from a spec with this change.
 pub(crate) fn with_spec(count: usize, change: Value) -> Observed {
     let object = json!({
         "apiVersion": format!("{GROUP}/v1beta2"), "kind": KIND,

@@ -18,7 +18,7 @@ use crate::observed::annotations::TUNNEL;
 
 const DIRECTORY: &str = "/etc/frp";
 const FILE: &str = "frpc.json";
-/// The annotation of a pod with the content of that file.
+/// Annotation of the client's pods: the content of [`FILE`], which is JSON.
 const SETTINGS: &str = "k0smotron.io/frpc-config";
 /// The keys of the credentials that clients get.
 const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];

@@ -174,7 +174,7 @@ pub fn blocker(observed: &Observed) -> Option<String> {
     }
 }
 
-/// Whether that obstacle is a change of the spec.
+/// Whether the tunnel's blocker is a change of the spec.
 pub fn refuses_spec(observed: &Observed) -> bool {
     let of_spec =
         [reasons::PORT_REFUSED, reasons::NEEDS_NODE, reasons::STILL_NEEDED, reasons::CHANGE_REFUSED];

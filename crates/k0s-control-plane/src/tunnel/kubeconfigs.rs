@@ -12,7 +12,8 @@ use super::decide::{has_clients, in_use, is_ours};
 use super::{API_PORT, kept, service};
 use crate::observed::Observed;
 
-/// On `<cluster>-kubeconfig`: how the API has first answered since that Secret was created.
+/// Annotation on `<cluster>-kubeconfig`: how the API has first answered since that Secret was created,
+/// [`TUNNEL`] or [`ENDPOINT`].
 pub(crate) const REACHED_THROUGH: &str = "k0smotron.io/reached-through";
 pub(crate) const TUNNEL: &str = "tunnel";
 const ENDPOINT: &str = "endpoint";
@@ -31,7 +32,7 @@ pub fn rival_of(cluster: &str) -> Option<&str> {
     WORDS.iter().find_map(|(_, word)| cluster.strip_suffix(word)?.strip_suffix('-'))
 }
 
-/// Those of the present mode. A name is left to another Cluster that needs it for its own kubeconfig.
+/// The kubeconfig names of the present mode. A name is left to another Cluster that needs it for its own kubeconfig.
 pub(crate) fn desired_names(observed: &Observed) -> Vec<String> {
     if let Some(record) = kept::record(observed) {
         return vec![record.kubeconfig_secret(observed.cluster_name())];
@@ -112,7 +113,8 @@ pub(crate) fn is_only_way(observed: &Observed) -> bool {
     way(observed) == Some(TUNNEL)
 }
 
-/// The same, or that is being decided again, because the user has deleted the Secret. Only for a cluster that has a tunnel.
+/// Whether the managers use the tunnel, or that is being decided again because the user has deleted the Secret. Only
+/// for a cluster that has a tunnel.
 pub(crate) fn may_be_only_way(observed: &Observed) -> bool {
     way(observed).map_or(observed.is_initialized(), |way| way == TUNNEL)
 }

@@ -129,7 +129,7 @@ async fn find<F: Clone + Send + Sync + 'static>(
     }
 }
 
-/// That of the oldest Ready node, preferring nodes with an external address.
+/// The address of the oldest Ready node, preferring nodes with an external address.
 async fn node_address(client: &kube::Client) -> anyhow::Result<Option<String>> {
     let nodes = Api::<Node>::all(client.clone()).list(&ListParams::default()).await;
     let addresses = nodes.context("cannot list the nodes")?.into_iter().filter_map(|node| {

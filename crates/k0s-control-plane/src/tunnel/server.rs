@@ -19,7 +19,8 @@ use crate::observed::Observed;
 
 pub(crate) use api::records::TEMPLATE_INPUTS as INPUTS;
 
-/// Annotation of the server's pod template: the digest of its settings and credentials, so that a change restarts it.
+/// Annotation of the server's pod template: the digest of the server's settings and credentials, so that a change
+/// restarts the server.
 const CONFIG_HASH: &str = "k0smotron.io/config-hash";
 
 const DIRECTORY: &str = "/etc/frp";
@@ -49,7 +50,7 @@ fn settings() -> Value {
     })
 }
 
-/// Annotation of the server's Deployment: the digest of its pod template.
+/// Annotation of the server's Deployment: the digest of the Deployment without its metadata, as a release has built it.
 const OUTPUT: &str = "k0smotron.io/template-output";
 
 /// None if another release has made them from the same inputs. An upgrade of the manager would otherwise restart all

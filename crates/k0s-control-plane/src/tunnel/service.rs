@@ -17,7 +17,7 @@ pub fn internal(observed: &Observed) -> DynamicObject {
     service(observed, INTERNAL, ServiceType::ClusterIp, &ports)
 }
 
-/// It also keeps open what clients were told before, including the type that their address belongs to.
+/// The Service also keeps open what clients were told before, including the type that their address belongs to.
 pub fn public(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
     let (mut type_, mut ports) =
         (tunnel.effective_service_type(), Vec::from(desired_ports(observed, tunnel)));

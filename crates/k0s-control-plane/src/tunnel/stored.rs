@@ -56,7 +56,7 @@ impl Server {
         self.at(self.port)
     }
 
-    /// Its address with another port.
+    /// The server's address with another port.
     pub fn at(&self, port: u16) -> String {
         ApiEndpoint { host: self.address.clone(), port: port.into() }.to_string()
     }
@@ -91,7 +91,7 @@ pub struct Facts {
     pub node_address: Option<String>,
     /// All clients use the present address and port. It is read only when the Machines have been replaced for that.
     pub clients_have_moved: bool,
-    /// They are read only before a Machine is deleted, and while they keep a former port open.
+    /// The tunnel's clients are read only before a Machine is deleted, and while they keep a former port open.
     pub clients: TunnelClients,
 }
 

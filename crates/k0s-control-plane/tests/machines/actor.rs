@@ -18,16 +18,16 @@ use crate::objects::{Objects, as_owner, is_deleting, name};
 const A_WHILE: Duration = Duration::from_hours(1);
 /// Each new manager waits for a renewal of the leases, and each renewal is work for the API server.
 const RENEWAL: Duration = Duration::from_millis(600);
-/// These versions stop a member while it still has its vote.
+/// The k0s versions that stop a member while it still has its vote.
 const STOP_FIRST: [&str; 1] = ["v1.35.2+k0s.0"];
-/// These have no labels on their EtcdMembers.
+/// The k0s versions that have no labels on their EtcdMembers.
 const UNLABELLED: [&str; 1] = ["v1.33.4+k0s.0"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     Joining,
     Voting,
-    /// It votes, and is asked to leave.
+    /// The controller votes, and is asked to leave.
     Asked,
     Left,
     Gone,
@@ -39,7 +39,7 @@ pub struct Host {
     pub state: State,
     pub k0s_runs: bool,
     pub kubelet_runs: bool,
-    /// It differs from the name of the Machine, and the lease is named after it.
+    /// The host's name differs from the name of the Machine, and the lease is named after it.
     name: String,
     address: String,
     pub version: String,

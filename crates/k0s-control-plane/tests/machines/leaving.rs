@@ -91,7 +91,7 @@ async fn two_controllers_become_one_only_if_their_version_survives_that(
     Ok(())
 }
 
-/// These controllers have no kubelet, and their version does not say which lease belongs to a member.
+/// The controllers of this test have no kubelet, and their version does not say which lease belongs to a member.
 async fn a_leave_is_withdrawn_when_another_controller_stops_and_that_one_goes_first(
     server: &ControlPlaneOnly,
 ) -> Result<()> {

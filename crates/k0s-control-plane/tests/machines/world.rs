@@ -241,7 +241,7 @@ impl<'a> World<'a> {
         self.objects.report_health(&self.machine(host), json!([check, answer])).await
     }
 
-    /// Waits until a Machine is as wanted.
+    /// Waits until a Machine is as desired.
     pub async fn until_machine(
         &mut self,
         host: usize,

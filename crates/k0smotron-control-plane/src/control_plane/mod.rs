@@ -41,7 +41,6 @@ pub(crate) use observe::Observed;
 const GROUP: &str = "controlplane.cluster.x-k8s.io";
 const KIND: &str = "K0smotronControlPlane";
 
-/// The controller.
 pub(crate) struct ControlPlanes {
     client: kube::Client,
     clusters: Cache<Cluster>,

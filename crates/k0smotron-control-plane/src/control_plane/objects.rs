@@ -84,7 +84,7 @@ pub fn cluster_part(
     object
 }
 
-/// These fields, for the infrastructure object.
+/// The given fields as a part of the infrastructure object.
 pub fn infrastructure_part(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,

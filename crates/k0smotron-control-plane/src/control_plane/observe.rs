@@ -24,7 +24,7 @@ use super::{ControlPlanes, KIND};
 /// Annotation of a Cluster, by users: the host name or IP address of its API.
 const EXTERNAL_ADDRESS: &str = "k0smotron.io/external-address";
 
-/// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
+/// Annotation of a K0smotronControlPlane, by users: with `true`, delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
 
 /// The facts of a reconcile.
@@ -33,31 +33,26 @@ const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
 pub struct Observed {
     /// The namespace of the K0smotronControlPlane.
     pub namespace: String,
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
-    /// Its generation.
     pub generation: Option<i64>,
     /// The value of its watch-filter label.
     pub watch_filter: Option<String>,
-    /// It has our finalizer.
+    /// The control plane has our finalizer.
     pub has_finalizer: bool,
-    /// It is being deleted.
     pub deleting: bool,
     /// What it owns stays when it is deleted (`--cascade=orphan`).
     pub orphans: bool,
-    /// It has the annotation that deletes it although there are workers.
+    /// The control plane has the annotation that deletes it although there are workers.
     pub delete_without_workers: bool,
-    /// Its spec.
     pub spec: HostedControlPlaneSpec,
-    /// Its data source, which decides whether it can be moved.
+    /// The cluster's data source, which decides whether it can be moved.
     pub source: Source,
-    /// Its annotations with settings of the Service.
+    /// The control plane's annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
-    /// Its annotations that confirm a restore or new CAs, or skip a Snapshot or the endpoint check.
+    /// The control plane's annotations that confirm a restore or new CAs, or skip a Snapshot or the endpoint check.
     pub confirmations: BTreeMap<String, String>,
-    /// Its status as written before: once initialized, it stays so.
+    /// The control plane's status as written before: once initialized, it stays so.
     pub status: K0smotronControlPlaneStatus,
     /// The Cluster that owns it.
     pub cluster: Option<ClusterFacts>,
@@ -65,7 +60,7 @@ pub struct Observed {
     pub workers: usize,
     /// The worker Machines that have no Node yet.
     pub without_node: Vec<String>,
-    /// Those whose Node has disappeared.
+    /// The Machines whose Node has disappeared.
     pub node_gone: Vec<String>,
     /// The `k0smotron.io` Cluster with the name of the Cluster.
     pub hosted: Option<HostedFacts>,
@@ -91,32 +86,28 @@ impl Observed {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClusterFacts {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
     /// The id of its workload cluster, once that has answered.
     pub id: Option<String>,
     /// How much longer its infrastructure waits for that answer (K-39).
     pub awaits_api: Option<Duration>,
-    /// It exists. An owner reference may name an object that is gone.
+    /// The Cluster exists. An owner reference may name an object that is gone.
     pub exists: bool,
-    /// It is being deleted.
     pub deleting: bool,
-    /// Its network.
     pub network: Option<ClusterNetwork>,
-    /// It has a time to live.
+    /// The Cluster has a time to live.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_disposable: bool,
-    /// It comes from a ClusterClass.
+    /// The Cluster comes from a ClusterClass.
     pub in_topology: bool,
-    /// It says whether a shell reads the `args` of its workers, as under the Go implementation.
+    /// The Cluster says whether a shell reads the `args` of its workers, as under the Go implementation.
     pub has_shell_arguments: bool,
     /// The default for `spec.externalAddress`. Unlike a field, a template can leave it empty without removing the user's.
     pub external_address: Option<String>,
-    /// Its endpoint, if set.
+    /// The Cluster's endpoint, if set.
     pub endpoint: Option<ApiEndpoint>,
-    /// Its infrastructure object.
+    /// The Cluster's infrastructure object.
     pub infrastructure: Option<InfrastructureFacts>,
     /// Why that object cannot be read.
     pub infrastructure_unknown: Option<String>,
@@ -125,18 +116,17 @@ pub struct ClusterFacts {
 /// What matters of the infrastructure object of the Cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct InfrastructureFacts {
-    /// Its group, kind and name.
+    /// The infrastructure object's group, kind and name.
     pub reference: ContractVersionedObjectReference,
     /// The version of its kind that fulfils the contract of Cluster API.
     pub version: String,
     /// The version of that contract.
     #[serde(default)]
     pub contract: Contract,
-    /// Its uid.
     pub uid: String,
-    /// It is annotated as managed by k0smotron, so nobody else reports that it is provisioned.
+    /// The infrastructure object is annotated as managed by k0smotron, so nobody else reports that it is provisioned.
     pub managed_by_us: bool,
-    /// Its content.
+    /// The infrastructure object's content.
     pub facts: InfrastructureCluster,
 }
 
@@ -151,31 +141,29 @@ impl InfrastructureFacts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HostedFacts {
-    /// Its uid.
     pub uid: String,
-    /// It is being deleted.
     pub deleting: bool,
     /// This K0smotronControlPlane is one of its owners.
     pub ours: bool,
-    /// Its owner is a deleted K0smotronControlPlane of the same name, so garbage collection will delete it.
+    /// The hosted Cluster's owner is a deleted K0smotronControlPlane of the same name, so garbage collection will
+    /// delete it.
     pub former: bool,
-    /// It has the label of the Cluster, and neither a control plane nor a controller among its owners.
+    /// The hosted Cluster has the label of the Cluster, and neither a control plane nor a controller among its owners.
     pub ownerless: bool,
     /// More of one that the Go implementation has created.
     pub go: Option<Box<GoFacts>>,
-    /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
+    /// Whether the hosted Cluster deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
     pub auto_delete: (bool, bool),
-    /// Its `spec.backup`.
+    /// The hosted Cluster's `spec.backup`.
     pub backup: Option<Backup>,
-    /// Its annotation that skips a Snapshot.
+    /// The hosted Cluster's annotation that skips a Snapshot.
     pub skipped_snapshot: Option<String>,
     /// `spec.replicas`, if it is not that of this control plane.
     pub other_replicas: Option<i32>,
-    /// Its status does not answer the hibernation or restore that this control plane asks for yet.
+    /// The hosted Cluster's status does not answer the hibernation or restore that this control plane asks for yet.
     pub is_behind: bool,
     /// The ranges with which it runs.
     pub ranges: Option<k0s::Ranges>,
-    /// Its status.
     pub status: HostedClusterStatus,
 }
 

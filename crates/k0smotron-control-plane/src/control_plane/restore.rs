@@ -12,13 +12,13 @@ use reconcile::{Condition, ConditionStatus};
 use super::observe::Observed;
 use super::status::copied;
 
-/// Their types.
+/// The types of the conditions that are copied from the `k0smotron.io` Cluster.
 pub const TYPES: [&str; 3] = [restoring::TYPE, ready_to_move::TYPE, backup_ready::TYPE];
 
 /// What the cache keeps of a Machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MachineFact {
-    /// It belongs to a control plane.
+    /// The Machine belongs to a control plane.
     Controller,
     /// A worker with a Node.
     Worker,
@@ -28,7 +28,6 @@ pub enum MachineFact {
     NodeGone,
 }
 
-/// Reads a Machine.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn machine(object: DynamicObject) -> anyhow::Result<MachineFact> {
     let status = &object.data["status"];
@@ -52,7 +51,7 @@ pub fn record_guards_move(observed: &Observed) -> bool {
             .is_some_and(|it| find(&it.status.conditions, ready_to_move::TYPE).is_some())
 }
 
-/// Those that the `k0smotron.io` Cluster has.
+/// The conditions that the `k0smotron.io` Cluster has.
 pub fn conditions(observed: &Observed) -> impl Iterator<Item = Condition> {
     TYPES.into_iter().chain([secrets_encrypted::TYPE]).filter_map(|type_| {
         let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours)?;

@@ -36,7 +36,7 @@ impl Step {
         }
     }
 
-    /// The same in a sentence.
+    /// The step in a sentence.
     pub fn message(&self, observed: &Observed) -> String {
         let cluster = observed.cluster.as_ref().map_or("", |cluster| cluster.name.as_str());
         match self {
@@ -132,7 +132,6 @@ fn versions(observed: &Observed, hosted: Option<&HostedClusterStatus>) -> Vec<Ve
     }
 }
 
-/// All conditions.
 pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     if *step == Step::LeaveAlone {
         let (reason, message) = (cluster::reconciled::NOT_TAKEN_OVER, step.message(observed));

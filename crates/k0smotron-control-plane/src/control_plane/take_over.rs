@@ -19,9 +19,9 @@ use super::observe::Observed;
 /// What matters of such a Cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct GoFacts {
-    /// Its spec, with what Go has added.
+    /// The hosted Cluster's spec, with what Go has added.
     pub spec: HostedControlPlaneSpec,
-    /// Its annotations with settings of the Service.
+    /// The hosted Cluster's annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
     /// Why the control plane holds back `clusterctl move` in its place.
     pub blocks_move: Option<String>,
@@ -45,7 +45,7 @@ fn facts(observed: &Observed) -> Option<&GoFacts> {
     observed.hosted.as_ref()?.go.as_deref()
 }
 
-/// Whether its control plane pods are still Go's.
+/// Whether the control plane pods are still Go's.
 pub fn is_kept(observed: &Observed) -> bool {
     observed.hosted.as_ref().and_then(|it| it.status.template.as_ref()).is_some_and(|it| it.layout == KEPT)
 }

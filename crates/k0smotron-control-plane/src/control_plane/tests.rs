@@ -29,7 +29,7 @@ fn owned() -> Observed {
     }
 }
 
-/// The same when one replica serves.
+/// The control plane of `owned` when one replica serves.
 fn serving() -> Observed {
     let status = HostedClusterStatus {
         replicas: Some(1),

@@ -30,7 +30,7 @@ pub trait Expires: Primary {
     /// The Cluster of Cluster API whose pause is that of this object.
     fn cluster(&self) -> Option<&str>;
 
-    /// Whether its own spec pauses it.
+    /// Whether the object's own spec pauses it.
     fn is_paused(&self) -> bool {
         false
     }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::objects::selector;
 use super::{Bundle, CERTIFICATE_DIR, NAMESPACE};
 
-/// That in which the Deployments differ.
+/// The settings in which the Deployments differ.
 pub(super) struct Program {
     /// The name of the Deployment and its ServiceAccount.
     pub name: String,

@@ -16,7 +16,7 @@ pub(crate) const SERVICE: &str = "extension-webhook-service";
 pub(crate) const SECRET: &str = "extension-webhook-server-cert";
 /// The name of the ExtensionConfig.
 pub(crate) const CONFIG: &str = "inplace-version-update-extensionconfig";
-/// Its annotation that names the Secret with the CA.
+/// The ExtensionConfig's annotation that names the Secret with the CA.
 pub(crate) const CA_FROM: &str = "runtime.cluster.x-k8s.io/inject-ca-from-secret";
 /// The name of the Deployment, the ServiceAccount and the NetworkPolicy.
 const APP: &str = "extension-webhook";

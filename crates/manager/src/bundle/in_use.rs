@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::protection::{binding, policy};
 use crate::mode::Mode;
 
-/// On the binding: the names of the CRDs and of the namespace, with commas between them.
+/// Annotation on the binding: the names of the CRDs and of the namespace, with commas between them.
 pub const NAMES: &str = "k0smotron.io/in-use";
 
 /// The name of the policy and of its binding.

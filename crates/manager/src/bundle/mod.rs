@@ -46,11 +46,10 @@ pub enum Bundle {
 }
 
 impl Bundle {
-    /// All bundles.
     pub const ALL: [Self; 5] =
         [Self::Bootstrap, Self::ControlPlane, Self::Infrastructure, Self::Standalone, Self::Everything];
 
-    /// Its name on the command line.
+    /// The bundle's name on the command line.
     pub fn name(self) -> &'static str {
         if self == Self::Everything { "all" } else { self.mode() }
     }
@@ -86,12 +85,12 @@ impl Bundle {
         self.runs().suffix()
     }
 
-    /// Whether it is a provider, which clusterctl installs.
+    /// Whether the bundle is a provider, which clusterctl installs.
     fn is_provider(self) -> bool {
         !matches!(self, Self::Standalone | Self::Everything)
     }
 
-    /// Whether it has kinds for Cluster API. Its objects have the label of a provider then.
+    /// Whether the bundle has kinds for Cluster API. Its objects have the label of a provider then.
     fn serves_cluster_api(self) -> bool {
         self != Self::Standalone
     }

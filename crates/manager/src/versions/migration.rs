@@ -61,7 +61,8 @@ struct Migration<'a> {
     context: &'a Context,
     kind: &'a Kind,
     pending: Gauge,
-    /// That of the CRD when the objects were listed. With another one, objects may have been stored as v1beta1 again.
+    /// The generation of the CRD when the objects were listed. With another one, objects may have been stored as
+    /// v1beta1 again.
     generation: Option<i64>,
     /// The objects that are not rewritten yet, with their resource versions.
     left: Vec<(Key, Option<String>)>,

@@ -68,7 +68,7 @@ async fn story(bed: &Bed, port: u16) -> Result<()> {
     until_reason(bed, CONTROL_PLANE, "Reconciled", "Reconciled").await.map(drop)
 }
 
-/// Those of Cluster API, and those of AWS with the contract labels that its release has.
+/// The CRDs of Cluster API, and those of AWS with the contract labels that its release has.
 fn crds() -> Result<Vec<Value>> {
     let mut all = yaml::read_dir(&tools::files(Files::ClusterApi)?.join("core/config/crd/bases"))?;
     let aws = tools::files(Files::AwsProvider)?.join("config/crd");
@@ -180,7 +180,7 @@ async fn pod_becomes_ready(bed: &Bed) -> Result<()> {
     Ok(())
 }
 
-/// The object `shop` of a resource, once it is as wanted.
+/// The object `shop` of a resource, once it is as desired.
 async fn until(bed: &Bed, resource: &str, desired: impl Fn(&Value) -> bool) -> Result<Value> {
     let (plural, group) = resource.split_once('.').context("no group")?;
     let api = bed.api(&format!("{group}/v1beta2"), "", plural, "default");

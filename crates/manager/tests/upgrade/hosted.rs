@@ -25,7 +25,7 @@ pub fn data_volume(size: &str) -> Value {
     }}})
 }
 
-/// They are sent as JSON, because the types of the new release could add something.
+/// The specs are sent as JSON, because the types of the new release could add something.
 fn specs(namespace: &str) -> Value {
     let (sqlite, address) = (json!({"type": "kine"}), "127.0.0.1");
     json!({

@@ -16,7 +16,7 @@ use crate::managers::Release;
 use crate::objects::{Objects, as_owner};
 use crate::world::World;
 
-/// Its endpoint has port 443, and its controllers have no kubelet.
+/// The control plane's endpoint has port 443, and its controllers have no kubelet.
 pub async fn in_a_topology(world: &World) -> Result<Actor> {
     let metadata =
         json!({"labels": {"topology.cluster.x-k8s.io/owned": "", "cluster.x-k8s.io/cluster-name": "c"}});

@@ -38,17 +38,17 @@ impl Release {
         Ok(Self { name, bundle, binary: binary.into() })
     }
 
-    /// Whether it knows `audit` and `secretsEncryption`, which came with a20081a3.
+    /// Whether the release knows `audit` and `secretsEncryption`, which came with a20081a3.
     pub fn has_security(&self) -> bool {
         self.bundle.iter().any(|it| it.to_string().contains("\"secretsEncryption\""))
     }
 
-    /// Whether it checks components and endpoints, which came with adbdf4fc.
+    /// Whether the release checks components and endpoints, which came with adbdf4fc.
     pub fn has_health_checks(&self) -> bool {
         self.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""))
     }
 
-    /// Whether it records features such as `podSecurity`, which came with adbdf4fc.
+    /// Whether the release records features such as `podSecurity`, which came with adbdf4fc.
     pub fn records_features(&self) -> bool {
         self.bundle.iter().any(|it| it.to_string().contains("\"podSecurity\""))
     }

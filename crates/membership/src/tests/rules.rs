@@ -22,7 +22,7 @@ pub fn delete(facts: &mut Facts, at: usize) {
     facts.machines[at].deletion = Some(Deletion { since: facts.now, at_hook: true });
 }
 
-/// Its lease has just expired, and that is recorded.
+/// The controller's lease has just expired, and that is recorded.
 pub fn kill(facts: &mut Facts, at: usize) {
     shown(facts).leases[at].liveness = Liveness::Stale;
     facts.machines[at].unhealthy_since = Some(facts.now);

@@ -78,7 +78,6 @@ struct Context {
 }
 
 impl Kubeconfig {
-    /// The YAML text.
     pub fn to_yaml(&self) -> Result<SecretBytes, PkiError> {
         let Self { cluster, user, context, server, ca, proxy_url, server_name, credentials } = self;
         let entry = match credentials {

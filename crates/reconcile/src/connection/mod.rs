@@ -52,7 +52,7 @@ pub fn of_kubeconfig(file: Kubeconfig, context: Option<&str>) -> anyhow::Result<
     Ok(config)
 }
 
-/// The same, but without `proxy-url` the proxy variables apply.
+/// Like `of_kubeconfig`, but without `proxy-url` the proxy variables apply.
 pub fn with_proxy_variables(file: Kubeconfig, context: Option<&str>) -> anyhow::Result<Config> {
     let mut config = of_kubeconfig(file, context)?;
     if config.proxy_url.is_none() {
@@ -71,7 +71,7 @@ pub fn of_process(path: Option<&Path>, context: Option<&str>) -> anyhow::Result<
     }
 }
 
-/// Those files, merged; `None` if none is named and the usual one does not exist.
+/// The process's kubeconfig files, merged; `None` if none is named and the usual one does not exist.
 pub fn kubeconfig_of_process(path: Option<&Path>) -> anyhow::Result<Option<Kubeconfig>> {
     let paths: Vec<PathBuf> = if let Some(path) = path {
         vec![path.to_owned()]

@@ -17,7 +17,7 @@ pub struct Proxies {
 }
 
 impl Proxies {
-    /// Those of this process.
+    /// The proxies of this process.
     pub fn from_environment() -> Self {
         Self::from_variables(|name| std::env::var(name).ok())
     }

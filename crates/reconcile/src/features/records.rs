@@ -10,10 +10,11 @@ use super::signs;
 use crate::effect::{Condition, ObjectId};
 use crate::pairs::Pairs;
 
-/// The features that an object uses, separated by commas. With a dot and a kind appended, it is the copy of a control
-/// plane's record on its Cluster of Cluster API, which all providers watch.
+/// Annotation of a reconciled object: the features that it uses, separated by commas. With a dot and a kind appended,
+/// it is the copy of a control plane's record on its Cluster of Cluster API, which all providers watch.
 pub(super) const RECORD: &str = "k0smotron.io/features";
-/// By users: the features that no longer hold back the object, or the cluster.
+/// Annotation of the object that the condition `Paused` names, by users: the features that no longer hold back the
+/// object, or the cluster.
 const GIVE_UP: &str = "k0smotron.io/give-up-features";
 
 pub(super) type Names<'a> = BTreeSet<&'a str>;
@@ -83,7 +84,7 @@ impl Records {
         self.hold(reason::UNKNOWN_FEATURE, &unknown, cause)
     }
 
-    /// The same if these fields were pruned.
+    /// The condition `Paused` if these fields were pruned.
     pub(super) fn pruned(&self, fields: &Names<'_>) -> Option<Condition> {
         let cause =
             "which a rollback has removed from the spec; install the newer CRDs and apply the manifest again";

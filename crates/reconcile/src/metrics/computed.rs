@@ -39,7 +39,6 @@ pub struct Series<'a> {
 }
 
 impl Series<'_> {
-    /// Adds a series.
     pub fn add(&mut self, labels: &[(&str, &str)], value: i64) {
         let added = self.encoder.encode_family(&labels).and_then(|one| ConstGauge::new(value).encode(one));
         self.result = self.result.and(added);

@@ -17,9 +17,7 @@ use crate::entry::Key;
 /// A reconcile under way.
 #[derive(Clone, Debug)]
 pub struct ActiveReconcile {
-    /// The controller.
     pub controller: &'static str,
-    /// The object.
     pub key: Key,
     /// The time since it began.
     pub since: Duration,

@@ -22,7 +22,7 @@ const EDITS: usize = 1000;
 
 /// Which part of the ConfigMap a controller applies.
 trait Part: Send + Sync + 'static {
-    /// The key in the data. The annotation with the same name on the Toy has the wanted value.
+    /// The key in the data. The annotation with the same name on the Toy has the desired value.
     const FIELD: &'static str;
     const FIELD_MANAGER: FieldManager;
 }

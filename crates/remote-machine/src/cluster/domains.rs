@@ -9,8 +9,8 @@ use super::observe::Observed;
 /// The schemas of RemoteCluster and Cluster allow no more.
 const MOST: usize = 100;
 
-/// Those of the namespace, sorted, because a RemoteCluster names no pool. Reserved hosts count too: otherwise a domain
-/// would disappear as soon as it is full.
+/// The failure domains of the namespace, sorted, because a RemoteCluster names no pool. Reserved hosts count too:
+/// otherwise a domain would disappear as soon as it is full.
 pub(super) fn failure_domains(observed: &Observed) -> Vec<FailureDomain> {
     if observed.domains.is_empty() {
         return observed.patched_domains.clone();

@@ -98,7 +98,7 @@ struct RemoteClusters {
     hosts: Cache<PooledRemoteMachine>,
     remotes: Cache<RemoteMachine>,
     templates: Cache<RemoteMachineTemplate>,
-    /// They belong to another provider, which need not be installed.
+    /// The control planes belong to another provider, which need not be installed.
     control_planes: OptionalKind<TemplateName>,
 }
 

@@ -17,7 +17,6 @@ use super::{RemoteClusters, ranges};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Observed {
-    /// The RemoteCluster.
     pub remote: RemoteCluster,
     /// The Cluster that owns it.
     #[serde(default)]
@@ -48,11 +47,10 @@ pub struct Observed {
 pub struct ClusterFacts {
     /// The kind of its control plane.
     pub control_plane_kind: Option<String>,
-    /// It has an endpoint.
+    /// The Cluster has an endpoint.
     pub has_endpoint: bool,
 }
 
-/// Reads everything.
 pub(super) async fn observe(
     controller: &RemoteClusters,
     reconcile: &Reconcile<RemoteCluster>,

@@ -24,7 +24,7 @@ pub(super) fn overlaps<'a>(cluster: &Cluster, hosts: impl Iterator<Item = [&'a s
         .collect()
 }
 
-/// Its address, and the name of its Cluster.
+/// The host's address, and the name of its Cluster.
 type Host = (String, Option<String>);
 
 /// A host triggers only the RemoteClusters that would warn about it: that of its Cluster, or any for a pooled one.

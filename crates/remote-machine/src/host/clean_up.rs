@@ -38,7 +38,7 @@ pub struct CleanUp {
     /// The host may serve another cluster next, so the files of the bootstrap, which can hold secrets, are removed
     /// after those commands too.
     pub pooled: bool,
-    /// Those commands count as failed if they leave a k0s service or its database.
+    /// The user's commands count as failed if they leave a k0s service or its database.
     pub must_remove_k0s: bool,
     /// Whether a controller leaves the etcd cluster first.
     pub leave: Leave,
@@ -66,9 +66,9 @@ pub enum CleanedUp {
     K0sLeft(Vec<String>),
     /// The host belongs to somebody else or to nobody, so nothing was done there.
     NotOurs {
-        /// To whom.
+        /// Why the host is left alone: to whom it belongs.
         why: String,
-        /// It has the mark of another owner, or k0s or its data is there.
+        /// The host has the mark of another owner, or k0s or its data is there.
         in_use: bool,
     },
 }
@@ -84,7 +84,6 @@ pub(super) struct Undo<'a> {
     pub(super) holder: &'a str,
 }
 
-/// Cleans the host.
 pub async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp, Failure> {
     if job.facts.windows {
         return Box::pin(crate::windows::clean_up(access, job)).await;

@@ -9,9 +9,9 @@ use crate::owner::Owner;
 pub enum RunState {
     /// No command was started.
     Empty,
-    /// Its runner is alive.
+    /// The runner is alive.
     Running,
-    /// Its runner has ended before all commands had succeeded.
+    /// The runner has ended before all commands had succeeded.
     Partial,
     /// All commands have succeeded.
     Done,

@@ -17,7 +17,7 @@ pub(super) enum Lock {
     /// This connection, as long as it exists. The second value is the id of the process on the host that holds the
     /// lock.
     Ours(Live, String),
-    /// The run that is wanted. It is in progress and needs no second lock.
+    /// The run that is desired. It is in progress and needs no second lock.
     OwnRun,
 }
 

@@ -19,13 +19,11 @@ use crate::ssh::Connection;
 /// For two starts, each after a k0s that is slow to stop.
 const LIMIT: Duration = Duration::from_mins(9);
 
-/// One restart.
 pub struct Restart {
     /// Differs for each request.
     pub id: String,
     /// The RemoteMachine.
     pub owner: Owner,
-    /// Its working directory.
     pub working_dir: String,
     /// The request is recent enough for the restart to begin.
     pub may_begin: bool,

@@ -16,7 +16,7 @@ use sha2::{Digest as _, Sha256};
 use super::outcome::START_LIMIT;
 use crate::host::batch::{Batch, Purpose};
 
-/// These three are the same as in the Go implementation, because images and templates may rely on them.
+/// These three constants are the same as in the Go implementation, because images and templates may rely on them.
 const VOLUME: &str = "bootstrap-data";
 const MOUNT: &str = "/var/lib/bootstrap-data";
 const ENTRYPOINT: &str = "k0smotron-entrypoint.sh";

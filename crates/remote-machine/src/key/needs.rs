@@ -25,7 +25,7 @@ pub(crate) fn needed_by(remote: &RemoteMachine) -> BTreeSet<String> {
     if will_clean { Hop::all(spec).into_iter().flat_map(of_hop).flatten().collect() } else { BTreeSet::new() }
 }
 
-/// Whether its clean-up fails because of what the Secrets contain.
+/// Whether the RemoteMachine's clean-up fails because of what the Secrets contain.
 pub(super) fn is_locked_out(remote: &RemoteMachine) -> bool {
     let mut conditions = remote.status.iter().flat_map(|status| &status.conditions);
     conditions.any(|it| it.type_ == keys_usable::TYPE && it.status == "False")

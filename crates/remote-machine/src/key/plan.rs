@@ -16,13 +16,12 @@ const GRACE: Duration = Duration::from_secs(10);
 /// Everything that the decision looks at.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Observed {
-    /// The time.
     pub now: Timestamp,
     /// The metadata of the Secret.
     pub secret: ObjectMeta,
     /// The RemoteMachines that need it.
     pub users: Vec<User>,
-    /// Its namespace is being deleted. Only read if the Secret is, too.
+    /// The Secret's namespace is being deleted. Only read if the Secret is, too.
     pub namespace_deleting: bool,
 }
 
@@ -31,9 +30,9 @@ pub struct Observed {
 pub enum User {
     /// No clean-up is due.
     Staying,
-    /// It is being deleted, or its Machine or Cluster is.
+    /// The RemoteMachine is being deleted, or its Machine or Cluster is.
     Leaving,
-    /// Its clean-up fails with the present keys.
+    /// The RemoteMachine's clean-up fails with the present keys.
     LockedOut,
 }
 

@@ -19,7 +19,6 @@ use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER};
 use crate::ssh::{fingerprint_of, fingerprint_of_jump_host};
 use crate::tasks::{Reporter, State, Work};
 
-/// What is done.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Ask the host for its SSH host key.

@@ -137,12 +137,13 @@ fn is_accepted(observed: &Observed, machine: &MachineFacts) -> bool {
     (is_checked || !cluster.on_machines) && !machine.deleting && !cluster.deleting
 }
 
-/// Whether it has told the control plane what it has found. Its status then stays while the host is inspected again.
+/// Whether the RemoteMachine has told the control plane what it has found. Its status then stays while the host is
+/// inspected again.
 pub(super) fn is_reported(observed: &Observed) -> bool {
     is_desired(observed) && observed.annotation(INSTALLATION).is_some()
 }
 
-/// Whether it was adopted without a way to its host, and still has none.
+/// Whether the RemoteMachine was adopted without a way to its host, and still has none.
 pub(super) fn is_out_of_reach(observed: &Observed) -> bool {
     let spec = &observed.remote.spec;
     observed.annotation(INSTALLATION) == Some(NOT_PROBED)

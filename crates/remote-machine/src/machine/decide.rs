@@ -27,7 +27,6 @@ pub enum Step {
     },
     /// Deletion: keep a pooled host out of its pool.
     MarkHostDirty {
-        /// The host.
         host: Box<PooledRemoteMachine>,
         /// The reason of its condition `Clean`.
         reason: cluster_api::Reason,
@@ -36,14 +35,12 @@ pub enum Step {
     },
     /// Deletion: record whether a pooled host keeps what another provider's bootstrap has done.
     SetNotUndone {
-        /// The host.
         host: Box<PooledRemoteMachine>,
         /// The RemoteMachine of that bootstrap; `None` removes the record.
         by: Option<String>,
     },
     /// Deletion: record whether a pooled host has let this machine log in.
     SetLastFailure {
-        /// The host.
         host: Box<PooledRemoteMachine>,
         /// The value of the annotation; `None` removes it.
         time: Option<String>,
@@ -65,7 +62,6 @@ pub enum Step {
     },
     /// Deletion: the clean-up has failed and is tried again later.
     CleanUpFailed {
-        /// Why.
         failure: Failure,
         /// Attempts so far.
         attempts: u32,
@@ -106,7 +102,7 @@ pub enum Step {
     LearnHostKey,
     /// Write down the key that the host has shown.
     RecordHostKey {
-        /// Its fingerprint.
+        /// The host key's fingerprint (`SHA256:...`).
         fingerprint: String,
     },
     /// Log in without changing anything. A host that refuses the login will need no clean-up.
@@ -125,7 +121,6 @@ pub enum Step {
     },
     /// Work on the host has failed and is tried again later.
     Failed {
-        /// Why.
         failure: Failure,
         /// When it is tried again.
         again: Duration,

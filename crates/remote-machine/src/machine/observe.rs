@@ -27,11 +27,8 @@ use crate::tasks::{Run, State, Task};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Observed {
-    /// The time.
     pub now: Timestamp,
-    /// The RemoteMachine.
     pub remote: RemoteMachine,
-    /// Its validation errors.
     #[serde(default)]
     pub errors: Vec<ValidationError>,
     /// The Machine that owns it.
@@ -50,7 +47,7 @@ pub struct Observed {
     /// See [`crate::host::Expected::ca`]. Only read for a worker that is to be adopted.
     #[serde(default)]
     pub cluster_ca: Option<(String, String)>,
-    /// Its pool, if it uses one.
+    /// The RemoteMachine's pool, if it uses one.
     #[serde(default)]
     pub pool: PoolFacts,
     /// What this process does on the host, or has done last.
@@ -68,23 +65,19 @@ pub struct Observed {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MachineFacts {
-    /// Its name.
     pub name: String,
-    /// Its uid.
     pub uid: String,
     /// The Secret with the bootstrap data.
     pub data_secret: Option<String>,
-    /// Its provider ID.
     pub provider_id: Option<String>,
     /// The kind of its bootstrap config.
     pub config_kind: Option<String>,
     /// The failure domain that it asks for.
     pub failure_domain: Option<String>,
-    /// Its host stays in the etcd cluster.
+    /// The Machine's host stays in the etcd cluster.
     pub skip_etcd_leave: bool,
     /// A K0sControlPlane owns it, and takes care of its member of etcd.
     pub of_control_plane: bool,
-    /// It is being deleted.
     pub deleting: bool,
     /// The step at which Cluster API is with its deletion.
     pub deletion_reason: Option<String>,
@@ -94,16 +87,15 @@ pub struct MachineFacts {
     pub survey_requested: Option<Timestamp>,
     /// The recorded answer to that.
     pub survey: Option<survey::Answer>,
-    /// Labels.
     pub labels: BTreeMap<String, String>,
-    /// Annotations.
     pub annotations: BTreeMap<String, String>,
     /// This controller has written labels or annotations to it.
     pub ours: bool,
 }
 
 impl MachineFacts {
-    /// Whether its host may still be a member of etcd. A control plane restores the hook of a Machine that stays.
+    /// Whether the Machine's host may still be a member of etcd. A control plane restores the hook of a Machine that
+    /// stays.
     pub(super) fn is_held(&self) -> bool {
         self.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK)
             || (self.of_control_plane && !self.deleting)
@@ -114,11 +106,11 @@ impl MachineFacts {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClusterFacts {
-    /// Its infrastructure is provisioned, so machines may be created.
+    /// The Cluster's infrastructure is provisioned, so machines may be created.
     pub infrastructure_provisioned: bool,
-    /// Its control plane has answered.
+    /// The Cluster's control plane has answered.
     pub initialized: bool,
-    /// That is a K0sControlPlane.
+    /// The Cluster's control plane is a K0sControlPlane.
     pub on_machines: bool,
     /// The Cluster as a whole is being deleted.
     pub deleting: bool,
@@ -164,7 +156,6 @@ pub struct DataFacts {
     pub facts: CleanUpFacts,
 }
 
-/// Reads everything.
 pub(super) async fn observe(
     controller: &RemoteMachines,
     reconcile: &Reconcile<RemoteMachine>,
@@ -314,7 +305,7 @@ impl Observed {
         self.remote.metadata.deletion_timestamp.is_some()
     }
 
-    /// Whether its host is bootstrapped.
+    /// Whether the RemoteMachine's host is bootstrapped.
     pub fn provisioned(&self) -> bool {
         is_provisioned(&self.remote)
     }
@@ -354,12 +345,12 @@ impl Observed {
         touched_host(&self.remote)
     }
 
-    /// Whether it needs a host of its pool, and none is free.
+    /// Whether the RemoteMachine needs a host of its pool, and none is free.
     pub(super) fn waits_for_host(&self) -> bool {
         pooled::needs_host(&self.remote) && !self.pool.has_host()
     }
 
-    /// Whether its Machine belongs to a K0sControlPlane.
+    /// Whether the RemoteMachine's Machine belongs to a K0sControlPlane.
     pub(super) fn of_control_plane(&self) -> bool {
         self.machine.as_ref().is_some_and(|machine| machine.of_control_plane)
     }

@@ -37,7 +37,7 @@ impl PoolFacts {
         Self::in_domain(None, remote, hosts, remotes)
     }
 
-    /// The same if its Machine asks for this failure domain.
+    /// Like `of`, if the RemoteMachine's Machine asks for this failure domain.
     pub fn in_domain(
         domain: Option<&str>,
         remote: &RemoteMachine,
@@ -77,7 +77,7 @@ pub(super) fn is_controller(remote: &RemoteMachine) -> bool {
     remote.labels().contains_key(LABEL_CONTROL_PLANE)
 }
 
-/// Whether it is a controller that waits for a host and is not paused.
+/// Whether the RemoteMachine is a controller that waits for a host and is not paused.
 pub(super) fn goes_first(remote: &RemoteMachine) -> bool {
     is_controller(remote)
         && needs_host(remote)

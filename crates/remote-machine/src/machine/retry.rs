@@ -12,8 +12,9 @@ const LAST: Duration = Duration::from_mins(5);
 pub(super) const REQUEUE_AFTER: Duration = Duration::from_secs(15);
 /// With `cleanUpPolicy: BestEffort`, a clean-up is given up after this many attempts.
 pub(super) const BEST_EFFORT_ATTEMPTS: u32 = 3;
-/// The same while the host is busy: it may be our own clean-up that still works there, after its connection was cut. These
-/// attempts take half an hour, and a clean-up has a quarter of an hour by default.
+/// The attempts of `cleanUpPolicy: BestEffort` while the host is busy: it may be our own clean-up that still works
+/// there, after its connection was cut. These attempts take half an hour, and a clean-up has a quarter of an hour by
+/// default.
 pub(super) const BEST_EFFORT_ATTEMPTS_WHILE_BUSY: u32 = 12;
 
 /// How long to wait after this many failures in a row.

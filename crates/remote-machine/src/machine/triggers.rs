@@ -39,7 +39,7 @@ fn of_machine(change: &Change<Machine>) -> Vec<Key> {
     }
 }
 
-/// Those with the label of a Cluster.
+/// The RemoteMachines with the label of a Cluster.
 fn of_cluster(remotes: &Remotes, change: &Change<Cluster>) -> Vec<Key> {
     if !change.differs(|cluster| ClusterFacts::of(&cluster.fact)) {
         return Vec::new();
@@ -67,7 +67,7 @@ fn of_host(remotes: &Remotes, change: &Change<PooledRemoteMachine>) -> Vec<Key> 
     all.iter().filter(|entry| concerned(&entry.fact)).map(|entry| entry.key()).collect()
 }
 
-/// Those that wait for a host, when another RemoteMachine gives up an address or no longer goes first.
+/// The RemoteMachines that wait for a host, when another RemoteMachine gives up an address or no longer goes first.
 fn of_other_remote(remotes: &Remotes, change: &Change<RemoteMachine>) -> Vec<Key> {
     let claim = |other: &RemoteMachine| (Endpoint::of(&other.spec), goes_first(other));
     let had_claim = change.before.as_ref().is_some_and(|other| claim(&other.fact) != (None, false));
@@ -78,7 +78,7 @@ fn of_other_remote(remotes: &Remotes, change: &Change<RemoteMachine>) -> Vec<Key
     all.iter().filter(|entry| needs_host(&entry.fact)).map(|entry| entry.key()).collect()
 }
 
-/// Those that need a Secret.
+/// The RemoteMachines that need a Secret.
 fn of_secret(remotes: &Remotes, change: &Change<HeldSecret>) -> Vec<Key> {
     let all = remotes.list(&change.key.namespace, &[]);
     all.iter()

@@ -43,25 +43,25 @@ impl Endpoint {
 /// What a host is doing. If several of these are true, the first one counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HostState {
-    /// It is reserved for the RemoteMachine with this name.
+    /// The host is reserved for the RemoteMachine with this name.
     Reserved(String),
-    /// It is not known to be clean.
+    /// The host is not known to be clean.
     NotClean,
-    /// Its spec has these errors.
+    /// The host's spec has these errors.
     Invalid(String),
     /// The RemoteMachine with this name has its address, but no reservation.
     InUse(String),
-    /// It was restored or moved, and the RemoteMachine with this name has not followed yet.
+    /// The host was restored or moved, and the RemoteMachine with this name has not followed yet.
     Awaits(String),
     /// The PooledRemoteMachine with this name stands for the same host.
     Duplicate(String),
-    /// Its PooledRemoteMachine is being deleted.
+    /// The host's PooledRemoteMachine is being deleted.
     Deleting,
-    /// Its PooledRemoteMachine is paused.
+    /// The host's PooledRemoteMachine is paused.
     Paused,
-    /// It is free, but the RemoteMachine with this name has its provider ID in the Cluster that asks.
+    /// The host is free, but the RemoteMachine with this name has its provider ID in the Cluster that asks.
     SameProviderId(String),
-    /// It can be reserved.
+    /// The host can be reserved.
     Free,
 }
 

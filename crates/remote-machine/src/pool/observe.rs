@@ -10,7 +10,6 @@ use super::{Pools, facts};
 /// Everything that a decision looks at.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Observed {
-    /// The PooledRemoteMachine.
     pub host: PooledRemoteMachine,
     /// What it is doing.
     pub state: HostState,

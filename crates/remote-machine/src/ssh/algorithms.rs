@@ -19,7 +19,7 @@ pub(super) fn other_host_keys() -> [&'static [Algorithm]; 4] {
     [1..2, 4..6, 2..3, 3..4].map(|range| &HOST_KEYS[range])
 }
 
-/// Those of the library, and those to which FIPS profiles restrict a host.
+/// The algorithms of the library, and those to which FIPS profiles restrict a host.
 pub(super) fn offered(host_keys: &'static [Algorithm]) -> Preferred {
     let mut all = Preferred { key: host_keys.into(), ..Preferred::DEFAULT };
     // Before the classic Diffie-Hellman groups, which cost a hundred times more.

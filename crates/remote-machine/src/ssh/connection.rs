@@ -23,9 +23,7 @@ const MOST_OUTPUT: usize = 256 * 1024;
 pub struct Target {
     /// IP address or DNS name.
     pub address: String,
-    /// Port.
     pub port: u16,
-    /// User.
     pub user: String,
     /// Time limit of each step: the connection, the first bytes of the host, the handshake and the login.
     pub connect: Duration,
@@ -54,11 +52,9 @@ impl std::fmt::Display for Target {
 /// The result of a command.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
-    /// Its exit code; `None` if a signal has ended it.
+    /// The command's exit code; `None` if a signal has ended it.
     pub code: Option<u32>,
-    /// Standard output.
     pub out: String,
-    /// Standard error.
     pub err: String,
 }
 
@@ -165,7 +161,6 @@ impl Connection {
         Ok(live)
     }
 
-    /// Closes the connection.
     pub async fn close(self) {
         // An error does not matter: the host notices the end of the connection either way.
         for handle in self.handles.into_inner() {

@@ -14,7 +14,7 @@ use crate::hop::Hop;
 /// Which host keys are accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trust {
-    /// Those with one of these fingerprints (`SHA256:...`).
+    /// The host keys with one of these fingerprints (`SHA256:...`).
     Only(BTreeSet<String>),
     /// All, because the user wants it so (`hostKeyPolicy: Insecure`).
     Any,
@@ -49,7 +49,7 @@ pub fn pins(
     pins_of(Hop::Host, keys, known_hosts, address, port)
 }
 
-/// The same with errors that name the fields of this hop.
+/// Like `pins`, with errors that name the fields of this hop.
 pub(crate) fn pins_of(
     hop: Hop,
     keys: &[String],

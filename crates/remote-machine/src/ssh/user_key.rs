@@ -53,7 +53,6 @@ impl PartialEq for UserKey {
 impl Eq for UserKey {}
 
 impl UserKey {
-    /// Reads a key.
     pub fn parse(
         text: &str,
         passphrase: Option<&str>,

@@ -26,7 +26,7 @@ pub async fn run(context: Context, concurrency: usize) {
 }
 
 struct Observed {
-    /// Those of its pool.
+    /// The hosts of the template's pool.
     hosts: Vec<PooledRemoteMachine>,
     /// What others have written into the status, if no host has a capacity.
     patched: Option<RemoteMachineTemplateStatus>,

@@ -24,7 +24,7 @@ pub(super) struct Found {
     pub(super) service: bool,
     /// The data directory has the kubelet's credentials, with which k0s would ignore a new token.
     joined: bool,
-    /// It has any file.
+    /// The data directory has any file.
     pub(super) data: bool,
 }
 

@@ -34,7 +34,7 @@ fn worker(options: &str) -> Payload {
     payload(vec![token], &[&install, "/usr/local/bin/k0s start", SENTINEL])
 }
 
-/// The same in the form of our bootstrap provider: one script, which also downloads k0s.
+/// The bootstrap data of a worker in the form of our bootstrap provider: one script, which also downloads k0s.
 fn scripted(dir: &str, options: &[&str]) -> Payload {
     let step = |phase, text: String| Step { phase, command: Command::Script(text) };
     let mut install = vec![format!("{dir}/k0s"), "install".into(), "worker".into()];
@@ -383,7 +383,7 @@ async fn a_repeated_clean_up_keeps_the_files_that_the_first_one_has_put_back() {
     assert_unchanged(&host, &before);
 }
 
-/// That implementation leaves no marks, and in this case it could not report the success either.
+/// The Go implementation leaves no marks, and in this case it could not report the success either.
 #[tokio::test]
 async fn a_host_that_the_go_implementation_has_bootstrapped_is_taken_over_and_cleaned() {
     let host = Host::start();

@@ -68,7 +68,7 @@ fn merge(into: &mut Value, from: Value) {
     }
 }
 
-/// That RemoteMachine with changes; `null` removes a field.
+/// The default RemoteMachine with changes; `null` removes a field.
 fn with(changes: Value) -> Observed {
     let mut all: Value = serde_saphyr::from_str(READY_TO_RUN).unwrap();
     merge(&mut all, changes);
@@ -86,7 +86,7 @@ fn deleting(mut changes: Value) -> Observed {
     with(changes)
 }
 
-/// The same with a task that was started with the observed input.
+/// Adds a task that was started with the observed input.
 fn task(observed: Observed, work: &str, state: Value, failures: u32) -> Observed {
     let mut value = serde_json::to_value(&observed).unwrap();
     let last = state.pointer("/Failed/failure").cloned();

@@ -120,7 +120,7 @@ impl World {
         self.machine_with(name, steps, whole).await;
     }
 
-    /// The same without an SSH key, and with nothing but this spec.
+    /// Like `machine`, without an SSH key, and with nothing but this spec.
     pub async fn machine_with(&self, name: &str, steps: &[&str], spec: Value) {
         let steps: Vec<String> =
             steps.iter().map(|step| format!("- {}\n", serde_json::to_string(step).unwrap())).collect();

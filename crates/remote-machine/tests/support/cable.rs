@@ -8,7 +8,6 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// A cable.
 pub struct Cable {
     pub port: u16,
     plugged: watch::Sender<bool>,

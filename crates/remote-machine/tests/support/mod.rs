@@ -15,7 +15,6 @@ use testbed::wait::Polling;
 pub mod cable;
 pub mod runs;
 
-/// A host.
 pub struct Host {
     pub sshd: Sshd,
     dir: TempDir,
@@ -34,8 +33,8 @@ impl Host {
         Self::with(&["-t", "ed25519"], "")
     }
 
-    /// The same with these arguments of ssh-keygen for its key, and more lines of sshd_config. There, `OTHER_KEY` is the
-    /// path of an Ed25519 key.
+    /// Like `start`, with these arguments of ssh-keygen for its key, and more lines of sshd_config. There, `OTHER_KEY`
+    /// is the path of an Ed25519 key.
     pub fn with(host_key: &[&str], settings: &str) -> Self {
         Self::at(Place::Loopback, host_key, &format!("MaxStartups 100\n{settings}"))
     }

@@ -42,7 +42,7 @@ impl Windows {
         self.host.sh(&format!("env -i HOME=/root {ENVIRONMENT} {command} 2>&1; printf 'exit %s' $?"))
     }
 
-    /// The same for a PowerShell script.
+    /// Like `run`, for a PowerShell script.
     pub fn script(&self, text: &str) -> String {
         self.host.program("/opt/script.ps1", text);
         self.run("powershell.exe -NonInteractive -File /opt/script.ps1")

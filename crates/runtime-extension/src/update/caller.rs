@@ -22,7 +22,7 @@ pub struct Request {
 #[serde(rename_all = "camelCase")]
 struct Desired {
     machine: SentMachine,
-    /// That of another provider may have any form.
+    /// The config of another provider may have any form.
     bootstrap_config: Option<Box<RawValue>>,
 }
 
@@ -54,7 +54,7 @@ pub struct Accepted {
 }
 
 impl Request {
-    /// The same for every cause.
+    /// The refusal, which is the same for every cause.
     pub fn refusal(&self) -> String {
         let Name { namespace, name } = &self.desired.machine.metadata;
         format!(

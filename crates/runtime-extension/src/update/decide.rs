@@ -32,7 +32,7 @@ pub enum Wait {
     Failed(Timestamp),
     NoNode,
     NotReady,
-    /// The Node runs a later minor version, whose data the wanted one may not be able to read.
+    /// The Node runs a later minor version, whose data the desired one may not be able to read.
     Downgrade,
     /// There are checksums, but none for the architecture of the Node.
     NoChecksum,
@@ -50,7 +50,7 @@ pub enum Wait {
 /// The rules, in order:
 ///
 /// 1. The Node runs the version and is Ready: the update has ended (C-24). Our Plan is removed, unless others need it.
-/// 2. Our Plan for this Node installs what is wanted: wait while it runs. If it has ended, make it again after a pause.
+/// 2. Our Plan for this Node installs what is desired: wait while it runs. If it has ended, make it again after a pause.
 /// 3. The host is in the middle of an update: let it finish, unless it is stuck.
 /// 4. The Node is not Ready, runs a later minor version or has no checksum, its new minor version is not served
 ///    (K0S-21), or the new k0s may not start on its host (K0S-33): wait.

@@ -19,7 +19,7 @@ use crate::disk::CHUNK;
 #[derive(Debug)]
 pub struct Route(pub Arc<ClientConfig>);
 
-/// It carries one request.
+/// The link carries one request.
 pub struct Link {
     socket: TransportAdapter,
     tls: Option<ClientConnection>,

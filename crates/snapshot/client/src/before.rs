@@ -33,7 +33,8 @@ const LONGEST: SignedDuration = SignedDuration::from_mins(80);
 const RETRIES: [i64; 3] = [1, 2, 10];
 /// A deletion that waits only by default goes on after so many failures. Retention keeps as many.
 const ATTEMPTS: usize = 3;
-/// It also goes on when the attempts have taken this long, as one does whose database does not run.
+/// A deletion that waits only by default also goes on when the attempts have taken this long, as they do if the
+/// database does not run.
 const TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 /// If a name is taken, the next minute has another one.
 const AGAIN: SignedDuration = SignedDuration::from_secs(20);
@@ -43,7 +44,7 @@ const AGAIN: SignedDuration = SignedDuration::from_secs(20);
 pub enum Occasion {
     /// The upgrade to this major and minor version of k0s.
     K0s(u32, u32),
-    /// The same for a hosted etcd.
+    /// The upgrade to this major and minor version of a hosted etcd.
     Etcd(u32, u32),
     /// The deletion of the control plane.
     Deletion,
@@ -93,9 +94,9 @@ pub struct Facts {
     pub unavailable: Option<String>,
     /// The control plane is being deleted with its namespace, in which no Snapshot can be created any more.
     pub namespace_ends: bool,
-    /// It is being deleted, and a quota, a policy or a missing CRD keeps its Snapshot from being created.
+    /// The control plane is being deleted, and a quota, a policy or a missing CRD keeps its Snapshot from being created.
     pub is_refused: bool,
-    /// It has a time to live, or its Cluster of Cluster API has one.
+    /// The control plane has a time to live, or its Cluster of Cluster API has one.
     pub is_disposable: bool,
 }
 
@@ -106,19 +107,18 @@ pub struct Gate<'a> {
     pub namespace: &'a str,
     /// The name of its cluster.
     pub cluster: &'a str,
-    /// Its `spec.backup`.
+    /// The control plane's `spec.backup`.
     pub backup: Option<&'a Backup>,
     /// Whether Snapshots cover its storage.
     pub is_covered: bool,
-    /// Its annotations.
+    /// The control plane's annotations.
     pub annotations: &'a BTreeMap<String, String>,
     /// When it was created. Older Snapshots may be those of another cluster.
     pub created: Option<Timestamp>,
-    /// Its conditions. A Snapshot from before its last restore lacks what was written since.
+    /// The control plane's conditions. A Snapshot from before its last restore lacks what was written since.
     pub conditions: &'a [Condition],
     /// What was read for it.
     pub facts: &'a Facts,
-    /// The present time.
     pub now: Timestamp,
 }
 

@@ -15,7 +15,7 @@ use reconcile::{Condition, ConditionStatus, Primary};
 pub trait ControlPlane: Primary {
     /// The `spec.clusterName` of its Snapshots.
     fn cluster_name(&self) -> Option<&str>;
-    /// Its `spec.backup`.
+    /// The control plane's `spec.backup`.
     fn backup(&self) -> Option<&Backup>;
     /// What a Snapshot would copy.
     fn backup_source(&self) -> BackupSource;
@@ -27,11 +27,10 @@ pub trait ControlPlane: Primary {
     fn is_disposable(&self, owner_expires: bool) -> bool;
     /// The Snapshot that `spec.restore` names.
     fn snapshot_to_restore(&self) -> Option<&str>;
-    /// Whether it should have no pods.
+    /// Whether the control plane should have no pods.
     fn hibernates(&self) -> bool;
-    /// Its conditions.
     fn conditions(&self) -> &[v1::Condition];
-    /// Whether it has `spec.secretsEncryption`, and no flag of the user's stands in the way.
+    /// Whether the control plane has `spec.secretsEncryption`, and no flag of the user's stands in the way.
     fn wants_keyring(&self) -> bool {
         false
     }
@@ -59,7 +58,7 @@ impl ControlPlane for HostedCluster {
         self.backup_source().is_ok() && self.spec.shares_its_database()
     }
 
-    /// Its K0smotronControlPlane may be protected, so only what that has passed on counts.
+    /// The hosted Cluster's K0smotronControlPlane may be protected, so only what that has passed on counts.
     fn is_disposable(&self, _: bool) -> bool {
         time_to_live::is_disposable(&self.metadata)
     }

@@ -13,7 +13,7 @@ use crate::Snapshots;
 use crate::jobs::{self, FIRST_LIST};
 
 impl Snapshots {
-    /// The same Snapshots and Secrets, with the Jobs of a hosting cluster. These are watched from now on, and the
+    /// These Snapshots and Secrets, with the Jobs of a hosting cluster. These are watched from now on, and the
     /// connection works without that watch.
     #[must_use]
     pub fn in_hosting_cluster(&self, hosting: &Context) -> Self {

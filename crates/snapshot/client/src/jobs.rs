@@ -22,7 +22,6 @@ pub(crate) const FIRST_LIST: Duration = Duration::from_secs(10);
 /// A Job that exists.
 #[derive(Clone, Debug, PartialEq)]
 pub struct JobState {
-    /// Its uid.
     pub uid: String,
     /// When it was created.
     pub created: Timestamp,
@@ -49,7 +48,7 @@ impl Snapshots {
         })
     }
 
-    /// The same for Jobs whose owner only stands for an object. `name` returns the name of that object.
+    /// Like `trigger_owners`, for Jobs whose owner only stands for an object. `name` returns the name of that object.
     pub fn trigger_by_owner(
         &self,
         triggers: Triggers,
@@ -99,8 +98,8 @@ impl Snapshots {
         Placement::like(model).with_pull_secrets(self.context.job_pull_secrets())
     }
 
-    /// The same in a namespace of this cluster. A Job that outlives its database still needs a user that OpenShift admits
-    /// there (H-132).
+    /// Like `placement`, in a namespace of this cluster. A Job that outlives its database still needs a user that
+    /// OpenShift admits there (H-132).
     pub async fn placement_in(&self, place: &Context, namespace: &str, model: Value) -> Placement {
         let placement = self.placement(model);
         if placement.database().is_object() {

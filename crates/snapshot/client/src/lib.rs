@@ -67,7 +67,7 @@ impl Snapshots {
         }
     }
 
-    /// The same, and a control plane is reconciled when its Snapshots, their Secrets or Jobs change.
+    /// Like `new`, and a control plane is reconciled when its Snapshots, their Secrets or Jobs change.
     pub fn for_control_planes<K: ControlPlane>(
         context: &Context,
         control_planes: &Cache<K>,
@@ -183,7 +183,7 @@ fn by_data(snapshot: &Entry<Snapshot>) -> Vec<String> {
     snapshot.fact.spec.stored.iter().map(|stored| stored.data_id.clone()).collect()
 }
 
-/// Those of these Snapshots that belong to a cluster, oldest first.
+/// The Snapshots in `all` that belong to a cluster, oldest first.
 pub fn of_cluster(all: &[Arc<Entry<Snapshot>>], cluster: &str) -> Vec<Snapshot> {
     let mut own: Vec<_> =
         all.iter().map(|it| &it.fact).filter(|it| it.spec.cluster_name == cluster).cloned().collect();
@@ -191,7 +191,7 @@ pub fn of_cluster(all: &[Arc<Entry<Snapshot>>], cluster: &str) -> Vec<Snapshot> 
     own
 }
 
-/// Whether it is stored in a form that this release can restore.
+/// Whether the Snapshot is stored in a form that this release can restore.
 pub fn is_ready(snapshot: &Snapshot) -> bool {
     snapshot.spec.stored.is_some() && snapshot.errors().is_empty()
 }

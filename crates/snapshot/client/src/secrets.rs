@@ -18,7 +18,7 @@ use crate::{Snapshots, unseal};
 /// All that a restore needs of a Snapshot.
 #[derive(Clone, Debug)]
 pub struct Opened {
-    /// Its `spec.stored`, which is valid.
+    /// The Snapshot's `spec.stored`, which is valid.
     pub stored: Stored,
     /// Signs URLs for its bucket.
     pub store: Store,
@@ -36,7 +36,7 @@ impl Opened {
     }
 }
 
-/// The same kind of database, for a Job.
+/// The kind of database in the form that a Job takes.
 pub fn storage(database: Database) -> Storage {
     match database {
         Database::Etcd => Storage::Etcd,
@@ -89,7 +89,7 @@ impl Snapshots {
         })
     }
 
-    /// The same without a session.
+    /// Like `open`, without a session.
     pub async fn open_keys(&self, namespace: &str, name: &str) -> anyhow::Result<Result<Opened, String>> {
         let api = Api::<Snapshot>::namespaced(self.context.client().clone(), namespace);
         let found = if reconcile::is_object_name(name) { api.get_opt(name).await } else { Ok(None) };

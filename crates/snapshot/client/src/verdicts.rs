@@ -30,7 +30,7 @@ pub enum Verdict {
     NoSession(String),
     /// Why the latest Snapshot does not open.
     LatestLost(String),
-    /// The same for the oldest.
+    /// Why the oldest Snapshot does not open.
     OldestLost(String),
     /// No Snapshot was taken with these settings.
     Untried,

@@ -33,7 +33,7 @@ pub struct HeldSecret {
     pub metadata: ObjectMeta,
 }
 
-/// The same for a ServiceAccount.
+/// A ServiceAccount that a backup holds.
 #[derive(Clone, Debug, Serialize, Deserialize, kube::Resource)]
 #[resource(inherit = ServiceAccount)]
 pub struct HeldAccount {
@@ -45,7 +45,7 @@ impl WithoutRules for HeldAccount {}
 
 /// A kind of object that a Snapshot needs.
 pub trait Held: Primary {
-    /// Its place in [`Scheduled::RELEASERS`].
+    /// The kind's index in [`Scheduled::RELEASERS`].
     const INDEX: usize;
 
     /// The objects that these settings may use.

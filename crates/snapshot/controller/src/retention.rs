@@ -25,6 +25,7 @@ pub fn next_to_expire<'a>(
     if neighbours.iter().any(|it| it.state == State::Restoring) {
         return None;
     }
+    // Nothing expires without a success, and only Snapshots of the same data: a newer one replaces no other database.
     let latest = subject.last_success(all)?;
     let data_id = &latest.spec.stored.as_ref()?.data_id;
     let is_kept = |it: &Snapshot| {
@@ -40,10 +41,12 @@ pub fn next_to_expire<'a>(
     // Those before an upgrade or a deletion count only once a user has released them (S-10).
     let (before, counted): (Vec<_>, Vec<_>) =
         counted.into_iter().partition(|it| is_before(it) && !it.annotations().contains_key(KEEP));
+    // Later attempts supersede a Snapshot before the same upgrade, but nothing supersedes one before a deletion.
     let outdated_attempts = before.iter().copied().filter(|it| {
         let later = before.iter().filter(|later| later.trigger() == it.trigger() && later.time() > it.time());
         it.trigger() != Some(BEFORE_DELETION) && later.count() >= ATTEMPTS_KEPT
     });
+    // A control plane whose `spec.restore` names a Snapshot may still need it.
     let is_named = |snapshot: &Snapshot| neighbours.iter().any(|it| it.restore == snapshot.metadata.name);
     let expired =
         counted.into_iter().skip(backup.effective_keep()).chain(outdated_trials).chain(outdated_attempts);
@@ -62,6 +65,7 @@ pub fn must_be_marked(subject: &Subject, snapshot: &Snapshot) -> bool {
 /// Whether a failed Snapshot is deleted.
 pub fn is_old_failure(subject: &Subject, all: &[Snapshot], name: &str) -> bool {
     let failed = all.iter().rev().filter(|it| is_automatic(it) && it.failure().is_some());
+    // Attempts before an upgrade or a deletion repeat even while the cluster does not serve, and would pile up.
     let may_go = |it: &Snapshot| subject.state == State::Serving || is_before(it);
     failed.skip(FAILURES_KEPT).any(|it| it.name_any() == name && may_go(it))
 }

@@ -38,7 +38,7 @@ pub trait Scheduled: ControlPlane {
 impl Scheduled for HostedCluster {
     const CONTROLLER: &'static str = "hosted-backup-schedule";
     const RELEASERS: [&'static str; 2] = ["hosted-backup-secret", "hosted-backup-account"];
-    /// Finalizer of the Secrets that the backup of a hosted control plane refers to.
+    /// Label (`true`) and finalizer of the Secrets and the ServiceAccount that the backup of a hosted control plane needs.
     const IN_USE: &'static str = "k0smotron.io/hosted-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-hosted-backup");
 }
@@ -46,7 +46,7 @@ impl Scheduled for HostedCluster {
 impl Scheduled for K0sControlPlane {
     const CONTROLLER: &'static str = "k0scontrolplane-backup-schedule";
     const RELEASERS: [&'static str; 2] = ["k0scontrolplane-backup-secret", "k0scontrolplane-backup-account"];
-    /// Finalizer of the Secrets that the backup of a K0sControlPlane refers to.
+    /// Label (`true`) and finalizer of the Secrets and the ServiceAccount that the backup of a K0sControlPlane needs.
     const IN_USE: &'static str = "k0smotron.io/machines-backup";
     const HOLDER: FieldManager = FieldManager::new("k0smotron-machines-backup");
 }
@@ -92,7 +92,7 @@ fn regular(Observed { subject, snapshots, now }: &Observed) -> Option<Timestamp>
     delayed(&schedule, subject, last.0).into_iter().chain(retry).min()
 }
 
-/// The same, but at once if the store or the key has changed since the last request.
+/// Like `regular`, but at once if the store or the key has changed since the last request.
 pub fn due(observed: &Observed) -> Option<Timestamp> {
     let last = observed.snapshots.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max();
     regular(observed).map(|due| if last < observed.subject.untried_since { observed.now } else { due })

@@ -48,7 +48,7 @@ pub enum State {
     Serving,
     Hibernated,
     Restoring,
-    /// It is unavailable, paused or being deleted.
+    /// The cluster is unavailable, paused or being deleted.
     Other,
 }
 

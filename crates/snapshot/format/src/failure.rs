@@ -9,9 +9,7 @@ const LONGEST_DETAIL: usize = 480;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{detail}; {}", .cause.remedy())]
 pub struct Failure {
-    /// Its kind.
     pub cause: Cause,
-    /// What happened.
     pub detail: String,
 }
 
@@ -32,10 +30,9 @@ macro_rules! causes {
         }
 
         impl Cause {
-            /// Every cause.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// Its name, in the form of a condition's reason.
+            /// The cause's name, in the form of a condition's reason.
             pub fn name(self) -> &'static str {
                 match self {
                     $(Self::$name => stringify!($name),)*

@@ -39,7 +39,6 @@ pub struct Keys {
 pub struct Pair {
     /// The certificate or public key.
     pub public: String,
-    /// The private key.
     pub private: Hidden,
 }
 
@@ -77,7 +76,7 @@ impl FileKey {
         Self { text, recipient: identity.to_public().to_string() }
     }
 
-    /// Its public half.
+    /// The key's public half.
     pub fn recipient(&self) -> &str {
         &self.recipient
     }
@@ -226,7 +225,7 @@ impl Identities {
         }
     }
 
-    /// The same for both formats. The caller [checks](crate::Origin::check) the manifest against the extension.
+    /// Like `open`, for both formats. The caller [checks](crate::Origin::check) the manifest against the extension.
     pub fn open_extended(&self, sealed: &str, sha256: &str) -> Result<(Keys, Option<Extension>), Failure> {
         #[derive(Deserialize)]
         struct Version {

@@ -66,7 +66,7 @@ pub struct Session {
 pub struct NoSession {
     /// The status, the code and the message, in one short line without tokens.
     pub detail: String,
-    /// The same request may succeed soon.
+    /// A repetition of the request may succeed soon.
     pub may_pass: bool,
 }
 

@@ -21,11 +21,9 @@ const LONGEST_VALUE: usize = 32;
 /// A bucket, as the user names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bucket<'a> {
-    /// Its name.
     pub name: &'a str,
     /// The URL of the store, unless that is AWS.
     pub endpoint: Option<&'a str>,
-    /// Its region.
     pub region: Option<&'a str>,
 }
 
@@ -34,9 +32,9 @@ pub struct Bucket<'a> {
 pub enum Method {
     /// Reading a file.
     Get,
-    /// Writing it.
+    /// Writing a file.
     Put,
-    /// Deleting it.
+    /// Deleting a file.
     Delete,
 }
 
@@ -130,7 +128,7 @@ impl Store {
         }
     }
 
-    /// The same store, with a session of its role.
+    /// This store with a session of its role.
     #[must_use]
     pub fn with_session(mut self, session: Session) -> Self {
         if let Access::Role(_, place) = &mut self.access {
@@ -145,7 +143,7 @@ impl Store {
         desired.min(session.ends().duration_since(signed_at).try_into().unwrap_or_default())
     }
 
-    /// The same store, once it has refused a conditional write.
+    /// This store, once it has refused a conditional write.
     #[must_use]
     pub fn without_conditional_writes(self) -> Self {
         Self { conditional_writes: false, ..self }

@@ -9,7 +9,6 @@ use crate::{FileKey, Hidden};
 /// The kind of a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Storage {
-    /// etcd.
     Etcd,
     /// The sqlite database of kine.
     Sqlite,
@@ -26,7 +25,6 @@ pub struct Task {
     pub scratch: PathBuf,
     /// The revision at which a restored database continues.
     pub revision: i64,
-    /// What to do.
     pub action: Action,
 }
 
@@ -59,7 +57,6 @@ pub enum Action {
 /// A database to read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Database {
-    /// etcd.
     Etcd {
         /// The URL of each member.
         endpoints: Vec<String>,
@@ -82,7 +79,7 @@ pub enum Database {
 pub enum Target {
     /// The data directory of the only member of a new etcd.
     Etcd {
-        /// Its name.
+        /// The member's name.
         member: String,
         /// Where later members reach it.
         peer_url: String,
@@ -98,12 +95,12 @@ pub enum Target {
 pub struct Stored {
     /// The URL that reads it.
     pub get: Hidden,
-    /// Its key.
+    /// The file's key.
     pub key: FileKey,
-    /// Its checksum, in hex.
+    /// The file's checksum, in hex.
     pub sha256: String,
-    /// Its size.
+    /// The file's size.
     pub size: u64,
-    /// What it holds.
+    /// The kind of database that the file holds.
     pub storage: Storage,
 }

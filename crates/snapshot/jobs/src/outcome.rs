@@ -33,16 +33,16 @@ const LASTING: [&str; 8] = [
 /// The state of a Job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It has not ended.
+    /// The Job has not ended.
     Running {
         /// What it does or waits for.
         message: String,
         /// When it counts as failed unless something changes.
         requeue: Option<Timestamp>,
     },
-    /// It has done its work.
+    /// The Job has done its work.
     Done(Report),
-    /// It has failed. It must be deleted, because a pod that could not start so far still might.
+    /// The Job has failed. It must be deleted, because a pod that could not start so far still might.
     Failed(Failure),
 }
 

@@ -31,7 +31,7 @@ const LONGEST_NAME: usize = 63;
 pub struct Request<'a> {
     /// The name of the Job and of its Secret; see [`job_name`].
     pub name: &'a str,
-    /// Their namespace.
+    /// The objects' namespace.
     pub namespace: &'a str,
     /// The owner of both.
     pub owner: Option<OwnerReference>,
@@ -43,7 +43,6 @@ pub struct Request<'a> {
     pub placement: &'a Placement,
     /// The bucket.
     pub store: &'a Store,
-    /// The present time.
     pub signed_at: Timestamp,
 }
 
@@ -52,7 +51,6 @@ pub struct Request<'a> {
 pub struct Objects {
     /// The Secret with the task.
     pub secret: DynamicObject,
-    /// The Job.
     pub job: DynamicObject,
     /// The Job's pod template, followed by its variants for a namespace that refuses it.
     pub templates: Vec<Value>,

@@ -5,15 +5,15 @@ use snapshot_format::{FileKey, Hidden, Storage};
 /// A snapshot in the bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct File<'a> {
-    /// Its place, with the prefix.
+    /// The file's place, with the prefix.
     pub path: &'a str,
-    /// Its checksum, in hex.
+    /// The file's checksum, in hex.
     pub sha256: &'a str,
-    /// Its size.
+    /// The file's size.
     pub size: u64,
-    /// What it holds.
+    /// The kind of database that the file holds.
     pub storage: Storage,
-    /// Its key.
+    /// The file's key.
     pub key: &'a FileKey,
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::list;
 
-/// Those of the control plane, given a spec without additions and the pod template.
+/// The pending changes of the control plane, given a spec without additions and the pod template.
 pub fn pending_in_control_plane(spec: &HostedControlPlaneSpec, template: &Value) -> Vec<&'static str> {
     let main = container(template, "controller");
     let runs = Image::of(main["image"].as_str().unwrap_or_default());
@@ -23,7 +23,7 @@ pub fn pending_in_control_plane(spec: &HostedControlPlaneSpec, template: &Value)
     ])
 }
 
-/// Those of etcd, which has so many pods.
+/// The pending changes of etcd, which has so many pods.
 pub fn pending_in_etcd(spec: &HostedControlPlaneSpec, template: &Value, members: i32) -> Vec<&'static str> {
     let main = container(template, "etcd");
     let resources = json!(spec.etcd().map(|etcd| &etcd.resources));
@@ -49,7 +49,7 @@ fn lacks_resources(desired: &Value, container: &Value) -> bool {
     })
 }
 
-/// The same text for each way to write a quantity, such as `0.5` and `500m`.
+/// One text for all ways to write a quantity, such as `0.5` and `500m`.
 fn amount(quantity: &Value) -> Option<String> {
     let text = quantity.as_str()?;
     let number = text.trim_end_matches(char::is_alphabetic);

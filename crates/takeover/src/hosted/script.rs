@@ -14,7 +14,7 @@ pub fn prologue(cluster: &str, items: &[String], words: &[String]) -> String {
     format!("rmdir {} 2> /dev/null || true\n{}", folders.join(" "), expansion(&expanding, &words))
 }
 
-/// The same for etcd, whose arguments we otherwise do not even split into words.
+/// Like `prologue`, for etcd, whose arguments we otherwise do not even split into words.
 pub fn etcd_prologue(items: &[String], words: &[String]) -> String {
     let needs_shell = |item: &&String| expands(item) || item.contains([' ', '\t', '\'', '"', '\\']);
     match expansion(&items.iter().filter(needs_shell).cloned().collect::<Vec<_>>(), words) {

@@ -14,23 +14,22 @@ use super::list;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct StatefulSetShape {
-    /// Its name.
     pub name: String,
-    /// Its selector, which has all labels of the Cluster. Like the next two fields, it cannot change.
+    /// The StatefulSet's selector, which has all labels of the Cluster. Like the next two fields, it cannot change.
     pub selector: BTreeMap<String, String>,
     /// `spec.serviceName`.
     pub service_name: String,
     /// `spec.podManagementPolicy`.
     pub pod_management: String,
-    /// Its pod template has a shape that we know from Go.
+    /// The StatefulSet's pod template has a shape that we know from Go.
     pub has_go_template: bool,
-    /// Its pods have a volume for NATS.
+    /// The StatefulSet's pods have a volume for NATS.
     pub has_nats: bool,
     /// Kubernetes deletes the PVCs of pods that it scales away.
     pub deletes_when_scaled: bool,
     /// Kubernetes replaces its pods when the template changes.
     pub rolls_itself: bool,
-    /// It is doing so, or may be about to.
+    /// The StatefulSet is replacing its pods, or may be about to.
     pub is_rolling: bool,
 }
 
@@ -125,7 +124,7 @@ impl fmt::Display for TakeOverBlocker {
     }
 }
 
-/// The first obstacle. `is_ours` tells the StatefulSets that we manage already, whose shape does not matter.
+/// The first blocker. `is_ours` tells the StatefulSets that we manage already, whose shape does not matter.
 pub fn blocker(
     spec: &HostedControlPlaneSpec,
     control_plane: Option<&StatefulSetShape>,

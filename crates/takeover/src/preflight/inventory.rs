@@ -15,21 +15,18 @@ const K0S_CONFIG: &str = "K0SMOTRON_K0S_YAML";
 /// Names an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Key {
-    /// Its kind.
     pub kind: String,
-    /// Its namespace, if it has one.
+    /// The object's namespace, if it has one.
     pub namespace: String,
-    /// Its name.
     pub name: String,
 }
 
 impl Key {
-    /// From its parts.
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() }
     }
 
-    /// That of an object.
+    /// The key of an object.
     pub fn of(object: &Value) -> Self {
         let is_capi =
             object["kind"] == "Cluster" && text(&object["apiVersion"]).starts_with("cluster.x-k8s.io/");
@@ -132,7 +129,6 @@ impl Inventory {
         self.add(json!({"kind": object["kind"], "metadata": metadata, "keys": keys, "data": data, "expires": expires}));
     }
 
-    /// Forgets an object.
     pub fn remove(&mut self, key: &Key) {
         self.objects.remove(key);
     }

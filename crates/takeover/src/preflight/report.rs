@@ -14,7 +14,7 @@ use super::Key;
 /// What a finding means for the switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum Severity {
-    /// It must be resolved first.
+    /// The finding must be resolved first.
     Block,
     /// The user should know it.
     Warning,
@@ -27,10 +27,9 @@ macro_rules! codes {
         pub enum Code { $($($code,)+)+ }
 
         impl Code {
-            /// All of them.
             pub const ALL: &[Self] = &[$($(Self::$code,)+)+];
 
-            /// Whether it blocks.
+            /// Whether the finding blocks.
             pub fn severity(self) -> Severity {
                 match self { $($(Self::$code)|+ => Severity::$severity,)+ }
             }
@@ -50,13 +49,10 @@ codes! {
 /// Something that is in the way, or worth knowing.
 #[derive(Debug, Serialize)]
 pub struct Finding {
-    /// Its type.
     pub code: Code,
     /// The severity of that type.
     pub severity: Severity,
-    /// What was found.
     pub message: String,
-    /// What to do.
     pub remedy: String,
 }
 
@@ -74,12 +70,10 @@ pub struct Edit {
 /// What the report says about one object.
 #[derive(Debug, Serialize)]
 pub struct Entry {
-    /// The object.
     #[serde(flatten)]
     pub object: Key,
     /// What it keeps. Only clusters and managers have one.
     pub summary: String,
-    /// Its findings.
     pub findings: Vec<Finding>,
     /// What `--apply` writes.
     pub edits: Vec<Edit>,

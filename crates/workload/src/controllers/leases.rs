@@ -29,7 +29,7 @@ struct History {
     renewal: Renewal,
     /// When it was last seen to change, or else since when it is observed.
     since: Instant,
-    /// Whether it has changed at that time.
+    /// Whether the lease has changed at the time `since`.
     changed: bool,
     /// For how long it is proven to have stayed the same since then.
     unchanged_for: Duration,

@@ -16,7 +16,7 @@ use crate::reach::Reach;
 /// Annotation of a ControlNode: `true` if its host should leave etcd when it shuts down.
 const LEAVE: &str = "k0smotron.io/leave";
 
-/// On an EtcdMember: when it was asked to leave.
+/// Annotation on an EtcdMember: when it was asked to leave.
 const MARKED_TO_LEAVE_AT: &str = "k0smotron.io/marked-to-leave-at";
 
 impl WorkloadCluster {

@@ -20,7 +20,7 @@ use super::owners::GENERATED_FOR;
 pub struct DesiredKeys {
     /// The name of the Cluster.
     pub cluster: String,
-    /// Its uid. It owns the kubeconfig.
+    /// The cluster's uid. It owns the kubeconfig.
     pub cluster_uid: String,
     /// The control plane, as the controller of generated CAs.
     pub owner: OwnerReference,

@@ -5,7 +5,7 @@
 
 use k0s::ClusterConfig;
 
-/// On a bootstrap Secret and its Machine: the [`pki::KeyringFact::fingerprint`] of the keyring in the data.
+/// Annotation on a bootstrap Secret and its Machine: the [`pki::KeyringFact::fingerprint`] of the keyring in the data.
 pub const ENCRYPTION_KEYS: &str = "k0smotron.io/encryption-keys";
 
 /// The keyring. `k0s backup` includes its folder.
@@ -31,7 +31,7 @@ impl ServerFile {
         );
     }
 
-    /// Its path, if the configuration names it.
+    /// The file's path, if the configuration names it.
     pub fn path<'a>(&self, config: &'a ClusterConfig) -> Option<&'a str> {
         config.text(self.flag).filter(|path| path.ends_with(self.name))
     }

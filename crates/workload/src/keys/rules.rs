@@ -28,7 +28,6 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// All of them.
     pub const ALL: [Self; 4] = [Self::Ca, Self::Proxy, Self::Sa, Self::Etcd];
 
     /// The name that Cluster API gives its Secret.
@@ -50,15 +49,15 @@ impl Purpose {
 /// The state of the Secret of a CA. The texts name the Secret and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CaState {
-    /// It is used as it is, whoever has created it.
+    /// The CA is used as it is, whoever has created it.
     Usable,
-    /// It must be generated.
+    /// The CA must be generated.
     Missing,
-    /// It is missing, and must not be generated again.
+    /// The CA is missing, and must not be generated again.
     Lost(String),
-    /// It has no certificate.
+    /// The CA has no certificate.
     NoCertificate(String),
-    /// It has no private key.
+    /// The CA has no private key.
     NoKey(String),
 }
 
@@ -111,9 +110,9 @@ pub fn check_expiry(
 /// The state of the kubeconfig (H-14).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KubeconfigState {
-    /// It is up to date, and must be renewed then.
+    /// The kubeconfig is up to date, and must be renewed then.
     UpToDate(Option<Timestamp>),
-    /// It must be written.
+    /// The kubeconfig must be written.
     Due,
     /// Somebody else has created a Secret of that name.
     NotOurs,

@@ -12,7 +12,7 @@ pub fn sealed_pair(keys: &Sealed, suffix: &str) -> Option<PemPair> {
     Some(PemPair { certificate: pair.public.clone(), key: pair.private.expose().to_owned().into() })
 }
 
-/// Its digest, as in [`crate::SecretFact::certificate`].
+/// The digest of a sealed certificate, as in [`crate::SecretFact::certificate`].
 pub fn sealed_digest(keys: &Sealed, suffix: &str) -> Option<String> {
     pki::certificates_digest(keys.cluster.get(suffix)?.public.as_bytes()).ok()
 }

@@ -44,7 +44,7 @@ fn settled() -> (DesiredKeys, KeyFacts) {
     (desired, KeyFacts(facts.collect()))
 }
 
-/// The action after a change of what is wanted, or of the Secret of the kubeconfig.
+/// The action after a change of what is desired, or of the Secret of the kubeconfig.
 fn action(now: Timestamp, change: fn(&mut DesiredKeys, &mut ObjectMeta, &mut SecretFact)) -> Option<Action> {
     let (mut desired, mut facts) = settled();
     let (meta, fact) = facts.0.get_mut("c-kubeconfig").unwrap();

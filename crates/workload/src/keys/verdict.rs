@@ -19,7 +19,6 @@ pub struct KeyFacts(pub(super) BTreeMap<String, (ObjectMeta, SecretFact)>);
 /// What [`super::Keys::act`] does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Generate these CAs.
     GenerateCas(Vec<Purpose>),
     /// Issue the kubeconfig, and write it to these Secrets.
     WriteKubeconfig(Vec<String>),

@@ -21,19 +21,17 @@ const PROVISIONED: &str = "pv.kubernetes.io/provisioned-by";
 /// The storage classes of this provisioner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StorageClass {
-    /// Its volumes grow while their pods run, except on [further nodes](crate::cluster::nodes).
+    /// The storage class's volumes grow while their pods run, except on [further nodes](crate::cluster::nodes).
     GrowsInUse,
-    /// Its file systems grow only when a new pod mounts them.
+    /// The storage class's file systems grow only when a new pod mounts them.
     GrowsWhenMounted,
-    /// Its volumes cannot grow.
+    /// The storage class's volumes cannot grow.
     Fixed,
 }
 
 impl StorageClass {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::GrowsInUse, Self::GrowsWhenMounted, Self::Fixed];
 
-    /// Its name.
     pub fn name(self) -> &'static str {
         match self {
             Self::GrowsInUse => "testbed-local",
@@ -42,8 +40,8 @@ impl StorageClass {
         }
     }
 
-    /// Its object. With `WaitForFirstConsumer`, like most storage classes. Otherwise the scheduler sometimes sees a PVC
-    /// before its volume is bound, and retries only seconds later.
+    /// The storage class's object. With `WaitForFirstConsumer`, like most storage classes. Otherwise the scheduler
+    /// sometimes sees a PVC before its volume is bound, and retries only seconds later.
     pub fn object(self) -> Value {
         json!({
             "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": self.name()},

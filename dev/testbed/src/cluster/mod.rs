@@ -226,7 +226,6 @@ impl Cluster {
             .collect()
     }
 
-    /// Whether its API server runs.
     pub fn is_running(&self) -> bool {
         self.processes().iter().any(|(name, _)| name == "kube-apiserver")
     }

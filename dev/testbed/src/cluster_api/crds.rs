@@ -12,7 +12,7 @@ pub fn crds() -> Result<Vec<Value>> {
     crds_of(&["clusters", "machines", "machinepools"])
 }
 
-/// The same for any of its kinds.
+/// Like `crds`, for any kinds of Cluster API.
 pub fn crds_of(plurals: &[&str]) -> Result<Vec<Value>> {
     let root = tools::files(Files::ClusterApi)?.join("core/config/crd");
     let labels = labels(&root)?;

@@ -23,11 +23,10 @@ const CORE_IMAGE: &str = "testbed.local/cluster-api-controller:1";
 /// A provider to install in addition to the core provider.
 #[derive(Clone, Debug)]
 pub struct Provider {
-    /// Its name in clusterctl, e.g. `k0smotron`.
+    /// The provider's name in clusterctl, e.g. `k0smotron`.
     pub name: String,
-    /// Its type.
     pub kind: ProviderKind,
-    /// Its version, e.g. `v3.0.0`.
+    /// The provider's version, e.g. `v3.0.0`.
     pub version: String,
     /// The folder with its components file, `metadata.yaml` and templates.
     pub dir: PathBuf,
@@ -40,7 +39,6 @@ pub enum ProviderKind {
     Core,
     /// Provides bootstrap data for Machines.
     Bootstrap,
-    /// Provides control planes.
     ControlPlane,
     /// Provides the hosts of Machines.
     Infrastructure,
@@ -195,7 +193,7 @@ pub fn clusterctl(cluster: &Cluster, args: &[&str]) -> Result<String> {
     clusterctl_with_variables(cluster, args, &[])
 }
 
-/// The same, with values for the variables of templates.
+/// Like `clusterctl`, with values for the variables of templates.
 pub fn clusterctl_with_variables(
     cluster: &Cluster,
     args: &[&str],

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 const GROUP: &str = "infrastructure.cluster.x-k8s.io";
 const VERSION: &str = "v1beta2";
 
-/// Installs the CRDs.
 pub async fn install(client: &Client) -> Result<()> {
     let crds = ["DevCluster", "DevClusterTemplate", "DevMachine", "DevMachineTemplate"].map(crd);
     crate::control_plane::apply_crds(client, &crds).await

@@ -30,7 +30,7 @@ pub struct DevProvider<'a> {
     pub client: Client,
     /// The namespace of the Cluster.
     pub namespace: &'a str,
-    /// Its name.
+    /// The cluster's name.
     pub cluster: &'a str,
     /// The network of the hosts, which have the names of their DevMachines and stay until that is removed.
     pub network: &'a Network,

@@ -36,7 +36,6 @@ impl Relay {
         Ok(Self { port, mode, silence, task: task.abort_handle() })
     }
 
-    /// Its port.
     pub fn port(&self) -> u16 {
         self.port
     }

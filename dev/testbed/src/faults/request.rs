@@ -28,7 +28,6 @@ const QUERIES: [&str; 5] = [
 ];
 
 impl ApiRequest {
-    /// Parses a request.
     pub fn of<B>(request: &http::Request<B>) -> Self {
         let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
         let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
@@ -75,8 +74,8 @@ impl ApiRequest {
         }
     }
 
-    /// Whether it is a write that matters for a test. Leases do not count: they are written at regular intervals, so
-    /// the n-th write would be a different one each time.
+    /// Whether the request is a write that matters for a test. Leases do not count: they are written at regular
+    /// intervals, so the n-th write would be a different one each time.
     pub fn is_write(&self) -> bool {
         !matches!(self.verb.as_str(), "get" | "list" | "watch" | "HEAD")
             && !self.dry_run

@@ -125,7 +125,6 @@ impl ImageBuilder {
         self.file(host, path, 0o755).with_shared_libs(host)
     }
 
-    /// Sets the entrypoint.
     #[must_use]
     pub fn entrypoint<S: Into<String>>(mut self, words: impl IntoIterator<Item = S>) -> Self {
         self.entrypoint = words.into_iter().map(Into::into).collect();

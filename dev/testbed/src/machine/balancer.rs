@@ -53,7 +53,7 @@ impl Balancer {
         Self::start_with(DEFAULTS, dir, network, ports, hosts).await
     }
 
-    /// The same for the hosts of a /24 network that are [registered](Self::register) later.
+    /// Like `start`, for the hosts of a /24 network that are [registered](Self::register) later.
     pub async fn of_a_cloud(dir: &Path, network: &Network, ports: &[u16]) -> Result<Self> {
         let hosts: Vec<_> = (1..254).map(|it| Ipv4Addr::from(network.gateway().to_bits() + it)).collect();
         let settings = format!("  stats socket {} level admin\n{OF_A_CLOUD}", dir.join(SOCKET).display());

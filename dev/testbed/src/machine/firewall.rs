@@ -33,7 +33,7 @@ pub(super) fn drop_connections_from(record: &NetworkRecord, source: &str) -> Res
     ["forward", "input"].into_iter().try_for_each(|chain| add(record, chain, &rule))
 }
 
-/// The same for the gateway alone.
+/// Like `drop_connections_from`, for the gateway alone.
 pub(super) fn hide_gateway_from(record: &NetworkRecord, source: &str) -> Result<()> {
     add(record, "input", &format!("ip saddr {source} ip daddr {} drop", subnet(record)))
 }

@@ -14,9 +14,8 @@ pub struct FleetMachine {
     pub name: String,
     /// The name of its network, for [`Machine::attach`].
     pub network: String,
-    /// Its address, which can be reached from this computer.
+    /// The machine's address, which can be reached from this computer.
     pub address: Ipv4Addr,
-    /// Whether it is running.
     pub running: bool,
     /// Public host keys.
     pub host_keys: Vec<String>,

@@ -39,12 +39,12 @@ impl Machine {
         self.owned = false;
     }
 
-    /// Its host name.
+    /// The machine's host name.
     pub fn name(&self) -> &str {
         &self.record.name
     }
 
-    /// Its address, which never changes.
+    /// The machine's address, which never changes.
     pub fn address(&self) -> Ipv4Addr {
         self.record.address
     }
@@ -54,7 +54,7 @@ impl Machine {
         self.record.pod_subnet.as_deref()
     }
 
-    /// Its public host keys, for example `ssh-ed25519 AAAA... root@name`.
+    /// The machine's public host keys, for example `ssh-ed25519 AAAA... root@name`.
     pub fn host_keys(&self) -> Result<Vec<String>> {
         disk::host_keys(&self.folder())
     }
@@ -96,7 +96,7 @@ impl Machine {
         tokio::task::spawn_blocking(move || container::boot(&record, &network)).await?
     }
 
-    /// Whether it is running or paused.
+    /// Whether the machine is running or paused.
     pub fn is_running(&self) -> Result<bool> {
         Ok(container::state(&self.id())?.is_some_and(|state| state.status != "stopped"))
     }

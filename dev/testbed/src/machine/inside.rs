@@ -11,9 +11,7 @@ use tokio::io::AsyncWriteExt;
 pub struct Output {
     /// Exit code; 128 + n after signal n.
     pub code: i32,
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
 }
 

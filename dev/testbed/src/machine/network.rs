@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 /// Options of a network.
 #[derive(Clone, Debug, Default)]
 pub struct NetworkOptions {
-    /// Its name, unique on this computer: letters, digits and dashes.
+    /// The network's name, unique on this computer: letters, digits and dashes.
     pub name: String,
-    /// Its subnet, for example `10.213.7.0/24`. Default: a free /24 of 10.213.0.0/16.
+    /// The network's subnet, for example `10.213.7.0/24`. Default: a free /24 of 10.213.0.0/16.
     pub subnet: Option<String>,
     /// The folder for the disks of machines, which is deleted together with the network. Default: `machines/<name>`
     /// in the cache folder.
@@ -75,12 +75,11 @@ impl Network {
         .await?
     }
 
-    /// The same for a detached network, without a runtime.
+    /// Like `remove`, for a detached network, without a runtime.
     pub(crate) fn remove_blocking(&self) -> Result<()> {
         sweep::remove_network(&self.record)
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.record.name
     }
@@ -240,7 +239,7 @@ fn bridge(record: &NetworkRecord) -> Result<()> {
     shell::feed("ip", &["-batch", "-"], &script).map(drop)
 }
 
-/// Chooses the address of a machine: the wanted one, or the lowest free one from `.10` on.
+/// Chooses the address of a machine: the desired one, or the lowest free one from `.10` on.
 pub(super) fn choose_address(
     network: &NetworkRecord,
     desired: Option<Ipv4Addr>,

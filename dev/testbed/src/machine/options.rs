@@ -8,7 +8,6 @@ use std::net::Ipv4Addr;
 pub struct MachineFile {
     /// Absolute path in the machine.
     pub path: String,
-    /// Its content.
     pub content: String,
     /// Permission bits, for example `0o644`.
     pub mode: u32,

@@ -8,9 +8,9 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-/// It listens on loopback until it is dropped.
+/// The host listens on loopback until it is dropped.
 pub struct SilentHost {
-    /// Its address and port.
+    /// The host's address and port.
     pub address: SocketAddr,
     most: watch::Receiver<usize>,
     task: JoinHandle<std::io::Result<()>>,

@@ -14,10 +14,8 @@ pub use tenant::Tenant;
 /// What the manager or the plugin has said about an input.
 #[derive(Debug)]
 pub struct Answer {
-    /// The input.
     pub input: &'static str,
     /// The time from sending it until the answer.
     pub time: Duration,
-    /// The message.
     pub text: String,
 }

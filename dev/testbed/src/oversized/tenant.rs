@@ -19,7 +19,7 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 const HOSTS: usize = 150;
 const IDENTITY: &str = include_str!("../../../../crates/snapshot/agent/tests/buckets/format-1/identity.txt");
 
-/// It has a namespace with the hosted clusters [`Self::CLUSTERS`], which the caller creates.
+/// The tenant has a namespace with the hosted clusters [`Self::CLUSTERS`], which the caller creates.
 pub struct Tenant {
     client: Client,
     namespace: &'static str,

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// On a RemoteMachine or a K0sControlPlane: k0s runs already, so nothing is installed and no cluster is founded.
+/// Annotation of a RemoteMachine or a K0sControlPlane: `true` if k0s runs already, so nothing is installed and no
+/// cluster is founded.
 pub const ADOPT: &str = "k0smotron.io/adopt";
-/// On a RemoteMachine: an [`Installation`] as JSON, or `null` if there is no way to log in.
+/// Annotation on a RemoteMachine: an [`Installation`] as JSON, or `null` if there is no way to log in.
 pub const INSTALLATION: &str = "k0smotron.io/found-installation";
 
 /// The k0s on a host. It holds no secret.

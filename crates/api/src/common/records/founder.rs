@@ -1,6 +1,6 @@
 //! How a K0sControlPlane hands a Snapshot to the first controller of a restore.
 
-/// On a Machine: the name of the Secret from which its controller restores. It founds the cluster again.
+/// Annotation on a Machine: the name of the Secret from which its controller restores. It founds the cluster again.
 pub const RESTORES_FROM: &str = "k0smotron.io/restores-from";
 /// The key in that Secret with the presigned URL of a temporary copy.
 pub const URL: &str = "url";

@@ -8,9 +8,9 @@ use k8s_openapi::ByteString;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// On the Machine of a controller: a [`Request`] as JSON.
+/// Annotation on the Machine of a controller: a [`Request`] as JSON.
 pub const REQUEST: &str = "k0smotron.io/restart";
-/// On that Machine: an [`Answer`] as JSON.
+/// Annotation of the Machine of a controller: an [`Answer`] as JSON.
 pub const ANSWER: &str = "k0smotron.io/restarted";
 /// The key in the Secret [`secret`] whose value is a [`Change`] as JSON.
 pub const CHANGE_KEY: &str = "change";
@@ -70,13 +70,13 @@ impl Request {
         serde_json::from_str(annotations.get(REQUEST)?).ok()
     }
 
-    /// Its outcome, if these annotations have the answer.
+    /// The request's outcome, if these annotations have the answer.
     pub fn outcome(&self, annotations: &BTreeMap<String, String>) -> Option<Outcome> {
         let answer: Answer = serde_json::from_str(annotations.get(ANSWER)?).ok()?;
         (answer.requested == self.at).then_some(answer.outcome)
     }
 
-    /// Its change, if this is the data of the Secret that was written for it.
+    /// The request's change, if this is the data of the Secret that was written for it.
     pub fn change(&self, data: &BTreeMap<String, ByteString>) -> Option<Change> {
         let change: Change = serde_json::from_slice(&data.get(CHANGE_KEY)?.0).ok()?;
         (change.requested == self.at).then_some(change)

@@ -7,9 +7,9 @@ use k0s::{Survey, Version};
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 
-/// On the Machine of a controller: when its control plane asked for a survey.
+/// Annotation on the Machine of a controller: when its control plane asked for a survey.
 pub const REQUESTED: &str = "k0smotron.io/survey-requested";
-/// On a Machine: an [`Answer`] as JSON.
+/// Annotation on a Machine: an [`Answer`] as JSON.
 pub const ANSWER: &str = "k0smotron.io/survey";
 
 /// A paused RemoteMachine or an older infrastructure provider never answers. The update begins after this time.

@@ -20,7 +20,7 @@ pub const AUDIT_FOLDER: &str = "/var/log/k0s-audit";
 pub const AUDIT_LOG_FILE: &str = "/var/log/k0s-audit/audit.log";
 /// The API server flag that names the encryption keys.
 pub const ENCRYPTION_FLAG: &str = "encryption-provider-config";
-/// Its value in a pod.
+/// The path of the keyring in a pod.
 pub const KEYRING_IN_POD: &str = "/etc/k0s/keyring.json";
 
 /// The flags that users cannot set beside `spec.audit`.
@@ -116,7 +116,7 @@ macro_rules! accessors {
                 self.audit.as_ref()?.policy()
             }
 
-            /// The wanted generation of the encryption key, if Secrets are to be encrypted.
+            /// The desired generation of the encryption key, if Secrets are to be encrypted.
             pub fn key_generation(&self) -> Option<i32> {
                 self.secrets_encryption.as_ref().map(|it| it.key_generation)
             }

@@ -13,7 +13,7 @@ const PREFIX: &str = "k0smotron.io/conversion-dropped-service.";
 /// The API server stores no longer annotations, but anybody can send them to the webhook.
 const LONGEST: usize = 256 * 1024;
 
-/// Those of the annotations of an object that have such settings.
+/// The annotations of an object that hold settings of the former Service.
 pub fn former_service_annotations(all: &BTreeMap<String, String>) -> BTreeMap<String, String> {
     all.iter()
         .filter(|(key, _)| key.starts_with(PREFIX))

@@ -41,7 +41,7 @@ pub struct Persistence {
 pub struct Mount {
     /// Where it is mounted.
     pub path: String,
-    /// Whether it is mounted read-only. ConfigMaps and Secrets always are.
+    /// Whether the volume is mounted read-only. ConfigMaps and Secrets always are.
     pub read_only: Option<bool>,
     /// What is mounted. Its name is empty, because the name of the volume is made from the path.
     pub source: Volume,

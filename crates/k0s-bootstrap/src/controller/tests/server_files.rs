@@ -6,7 +6,7 @@ use crate::host::setup::{CUSTOM, Circumstances, user_data};
 
 const PATH: &str = "/my data/pki/k0smotron-keyring.json";
 
-/// All commands of a controller, and its stamp.
+/// All commands of a controller, and its fingerprint.
 fn rendered(format: &str, keyring: SecretBytes) -> (String, anyhow::Result<Option<String>>) {
     let flags = json!({"encryption-provider-config": PATH, "audit-policy-file": "/my data/k0smotron-audit-policy.json"});
     let observed = first(spec(json!({

@@ -22,7 +22,7 @@ pub struct Checked(Mutex<HashMap<Key, Found>>);
 enum Found {
     /// The list is read again when these Machines change, so a settled cluster costs one reading for each manager.
     Nothing(Vec<String>),
-    /// It is read until it shows none.
+    /// etcd's list is read until it shows no stray member.
     Stray,
 }
 

@@ -73,7 +73,7 @@ impl History {
         Err(Broken::Progress)
     }
 
-    /// The same without the incidents that its failure does not need.
+    /// The history without the incidents that its failure does not need.
     pub fn shrunk(mut self) -> Self {
         let failure = self.run(None);
         let without = |history: &Self, at| {

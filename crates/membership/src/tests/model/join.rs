@@ -8,20 +8,20 @@ use crate::Attempt;
 /// The component that cannot start with the arguments of a Machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {
-    /// Its member is promoted, and never gets an EtcdMember.
+    /// The controller's member is promoted, and never gets an EtcdMember.
     ApiServer,
-    /// Its member is added, and never starts.
+    /// The controller's member is added, and never starts.
     Etcd,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Join {
     pub flaw: Option<Flaw>,
-    /// Its API server has run.
+    /// The controller's API server has run.
     pub is_complete: bool,
     /// k0s has given up on the API server, and its etcd is down until the service manager starts it again.
     pub restarts: bool,
-    /// Its member has started, and so has a name.
+    /// The controller's member has started, and so has a name.
     pub is_named: bool,
     pub attempt: Attempt,
     /// The ticks for which it has voted without an API server.
@@ -35,7 +35,7 @@ impl Join {
 }
 
 impl Node {
-    /// It has a member that no EtcdMember has ever shown.
+    /// The controller has a member that no EtcdMember has ever shown.
     pub fn is_hidden(&self) -> bool {
         matches!(self.etcd, Etcd::Requested | Etcd::Voter) && !self.join.is_complete
     }

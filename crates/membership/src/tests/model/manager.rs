@@ -13,9 +13,9 @@ pub struct Manager {
     pub bug: Option<Bug>,
     /// What caches show that are behind.
     pub stale: Option<Facts>,
-    /// It crashes in its next step, after so many writes.
+    /// The manager crashes in its next step, after so many writes.
     pub crash: Option<u8>,
-    /// It has just started, and has not seen any lease change.
+    /// The manager has just started, and has not seen any lease change.
     pub started: bool,
     /// The members that it has ever asked to leave. Only a planted bug looks at them.
     pub asked: Vec<String>,

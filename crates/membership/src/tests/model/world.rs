@@ -13,9 +13,9 @@ pub const TICK: i64 = 30;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Etcd {
     Stranger,
-    /// It has asked to join and has not started: a learner at level 3, else a voter.
+    /// The controller has asked to join and has not started: a learner at level 3, else a voter.
     Requested,
-    /// It votes, which says nothing about its API server and its EtcdMember.
+    /// The controller votes, which says nothing about its API server and its EtcdMember.
     Voter,
     Removed,
 }
@@ -24,15 +24,15 @@ pub enum Etcd {
 pub enum Host {
     /// There is no bootstrap data yet.
     Waiting,
-    /// Its provider fails to create it, and says so.
+    /// The host's provider fails to create it, and says so.
     Refused,
     Running,
     /// k0s was killed, and its etcd runs on.
     OnlyEtcd,
     Off,
-    /// It was stopped for a leave, or cleaned.
+    /// The host was stopped for a leave, or cleaned.
     Stopped,
-    /// It never comes back, and its clean-up never ends.
+    /// The host never comes back, and its clean-up never ends.
     Destroyed,
 }
 
@@ -70,7 +70,7 @@ pub struct Machine {
     pub arguments: u8,
     pub version: u8,
     pub mark: Option<Mark>,
-    /// Its infrastructure machine is being deleted.
+    /// The Machine's infrastructure machine is being deleted.
     pub host_gone: bool,
     pub unhealthy_since: Option<i64>,
     pub replaces: Option<Remediation>,

@@ -7,7 +7,6 @@ use crate::host::clean_up::{built_in_variables, left_alone, not_ours, refuse_rem
 use crate::host::script::{CLEAN, SWEEP, USER, WHOSE, assignments, quote};
 use crate::host::{CleanUp, CleanedUp, redact};
 
-/// Cleans the host.
 pub async fn clean_up(courier: &impl Courier, job: &CleanUp) -> Result<CleanedUp, Failure> {
     let (mut facts, mut observed) = (job.facts.clone(), String::new());
     // The service may name other directories than the first batch has looked at, which takes a third.

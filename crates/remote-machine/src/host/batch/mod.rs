@@ -31,11 +31,9 @@ pub trait Courier: Sync {
 /// What a batch is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// It changes nothing.
+    /// A check that changes nothing on the host.
     Check,
-    /// The bootstrap.
     Provision,
-    /// The clean-up.
     CleanUp,
 }
 
@@ -43,7 +41,7 @@ pub enum Purpose {
 pub struct Batch {
     /// What it is for.
     pub purpose: Purpose,
-    /// Its text, with the secrets of the bootstrap.
+    /// The script's text, with the secrets of the bootstrap.
     pub script: Zeroizing<String>,
     /// How long it may run.
     pub limit: Duration,

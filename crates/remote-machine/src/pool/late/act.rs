@@ -64,7 +64,7 @@ async fn until_it_answers(access: &Access, queue: &Queue) -> Result<State, Failu
     }
 }
 
-/// It touches only a host that still has the mark of that RemoteMachine, in the pool's own namespace.
+/// The cleanup touches only a host that still has the mark of that RemoteMachine, in the pool's own namespace.
 fn job(pending: Pending, remote: &RemoteMachine) -> CleanUp {
     let mut parts = pending.owner.rsplit('/');
     let (uid, name) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());

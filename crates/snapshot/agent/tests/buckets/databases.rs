@@ -15,7 +15,7 @@ use crate::world::{STATE, World};
 
 pub const PLANTED: &str = "a-planted-password";
 
-/// It is killed when it is dropped, and so leaves its log behind.
+/// The database is killed when it is dropped, and so leaves its log behind.
 pub struct Database<'a> {
     pub endpoint: String,
     world: &'a World,

@@ -44,7 +44,7 @@ const FOR_DISTANT_JOB: SignedDuration = SignedDuration::from_mins(70);
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     Settled,
-    /// It needs a slot to read this database.
+    /// The Snapshot needs a slot to read this database.
     Queue(Database),
     Wait(String),
     /// A Job runs: what it says, and when to look again.

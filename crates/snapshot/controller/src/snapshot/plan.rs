@@ -76,7 +76,7 @@ fn name(step: &Step) -> &'static str {
     }
 }
 
-/// It is False only when nothing will change any more, so that those who wait for it can stop.
+/// The condition is False only when nothing will change any more, so that those who wait for it can stop.
 fn condition(observed: &Observed, step: &Step) -> Condition {
     let snapshot = &observed.snapshot;
     if let Some((reason, why)) = snapshot.failure() {

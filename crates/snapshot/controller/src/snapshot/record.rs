@@ -12,11 +12,11 @@ use kube::{Resource as _, ResourceExt as _};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-/// Label of the objects that hold the record of a Snapshot.
+/// Label of the Secret that holds the record of a Snapshot: `true`.
 pub const LABEL: &str = "k0smotron.io/snapshot-record";
 /// The key in the Secret with `sealedKeys`, which the cache leaves out.
 pub const SEALED_KEYS: &str = "sealedKeys";
-/// The same keys, sealed again once the checksum of the file is known.
+/// The key in the Secret with the keys of `sealedKeys`, sealed again once the checksum of the file is known.
 pub const FINAL_KEYS: &str = "finalKeys";
 const RECORD: &str = "record";
 
@@ -45,7 +45,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// Those whose Jobs run in the management cluster, or in the hosting cluster of the control plane.
+    /// The stages whose Jobs run in the management cluster, or in the hosting cluster of the control plane.
     pub const HERE: [Self; 4] = [Self::Take, Self::ReadBack, Self::StoreManifest, Self::DeleteFiles];
 
     /// The name of the Job and its Secret.
@@ -72,7 +72,7 @@ fn own_name(snapshot: &Snapshot, suffix: &str) -> String {
 }
 
 impl AttemptRecord {
-    /// Its part of the Secret.
+    /// The record's part of the Secret.
     pub fn body(&self) -> Value {
         json!({"data": {RECORD: ByteString(json!(self).to_string().into_bytes())}})
     }

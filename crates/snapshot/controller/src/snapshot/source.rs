@@ -39,7 +39,7 @@ pub struct Found {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Blocker {
-    /// It may pass by itself.
+    /// The blocker may pass by itself.
     NotYet(&'static str),
     Never(Refusal),
 }

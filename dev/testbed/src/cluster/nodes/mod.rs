@@ -25,17 +25,15 @@ const NETWORK: &str = "management-nodes";
 /// A node, named `node-<number>-<zone>`. No number or address is used twice.
 #[derive(Debug)]
 pub struct Node {
-    /// Its host, which can also be unplugged.
+    /// The node's host, which can also be unplugged.
     pub machine: Machine,
 }
 
 impl Node {
-    /// Its name.
     pub fn name(&self) -> &str {
         self.machine.name()
     }
 
-    /// Its zone.
     pub fn zone(&self) -> &str {
         self.name().rsplit('-').next().unwrap_or_default()
     }
@@ -62,7 +60,7 @@ impl Cluster {
         network.machines()?.iter().map(|name| Ok(Node { machine: Machine::attach(NETWORK, name)? })).collect()
     }
 
-    /// One of them.
+    /// The node with this name.
     pub fn node(&self, name: &str) -> Result<Node> {
         let found = self.nodes()?.into_iter().find(|node| node.name() == name);
         found.with_context(|| format!("there is no node {name:?}; see `testbed nodes list`"))
@@ -152,7 +150,7 @@ fn network(dir: &Path) -> Option<Network> {
     Network::attach(NETWORK).ok().filter(|network| network.folder().starts_with(dir))
 }
 
-/// It has a folder for each node that there ever was.
+/// The folder of the settings, which has a subfolder for each node that has ever existed.
 fn settings(dir: &Path) -> PathBuf {
     dir.join("node-settings")
 }
