@@ -14,6 +14,8 @@ pub struct Layers {
     /// The names of the files and folders of each layer, from the lowest. The innermost name of a path counts.
     /// A name that begins with a slash is a path from the top.
     pub names: &'static [&'static [&'static str]],
+    /// The layers of single modules, whatever their names.
+    pub exceptions: &'static [(&'static str, usize)],
     /// The layer of a path that has none of these names.
     pub rules: usize,
     /// How many layers, from the lowest, must not be asynchronous.
@@ -26,7 +28,8 @@ impl Layers {
         let named = |part| self.names.iter().position(|names| names.contains(&part));
         let begins = |name: &&str| name.strip_prefix('/').is_some_and(|top| Path::new(path).starts_with(top));
         let by_top = || self.names.iter().position(|names| names.iter().any(begins));
-        path.rsplit('/').find_map(named).or_else(by_top).unwrap_or(self.rules)
+        let exception = self.exceptions.iter().find(|(module, _)| *module == path).map(|(_, layer)| *layer);
+        exception.or_else(|| path.rsplit('/').find_map(named)).or_else(by_top).unwrap_or(self.rules)
     }
 
     pub fn is_pure(self, module: &str) -> bool {
@@ -91,8 +94,9 @@ impl Modules {
         });
         let module_of =
             |path: String| self.code.keys().rfind(|known| Path::new(&path).starts_with(known)).cloned();
-        let mut all: Vec<_> =
-            used.iter().cloned().chain(in_code).filter_map(module_of).filter(|it| it != module).collect();
+        // A module that is only brought in counts by the paths that begin with it.
+        let items = used.iter().filter(|it| !self.code.contains_key(*it)).cloned();
+        let mut all: Vec<_> = items.chain(in_code).filter_map(module_of).filter(|it| it != module).collect();
         all.sort();
         all.dedup();
         all
@@ -134,7 +138,8 @@ mod tests {
 
     #[test]
     fn each_form_of_a_violation_is_found() {
-        let layers = Layers { names: &[&["facts"], &[], &["plan"], &["act"]], rules: 1, pure: 3 };
+        let layers =
+            Layers { names: &[&["facts"], &[], &["plan"], &["act"]], exceptions: &[], rules: 1, pure: 3 };
         for (module, code, expected) in [
             ("a/facts", "use crate::b::Rule;", "b"),
             ("a", "use crate::{a::facts::{X, Y}, b::{self, plan as writes}};", "b/plan"),

@@ -23,7 +23,7 @@ use hosted_storage::{Location, Source, Storage};
 use k0s::{Feature, Version};
 use serde_json::{Map, Value, json};
 
-use crate::observed::labels::{ClusterMetadata, clean};
+use crate::observed::labels::{self, ClusterMetadata, clean};
 use crate::observed::names::{Names, mount_volume};
 
 /// Settings of the manager that matter for each cluster.
@@ -283,11 +283,7 @@ impl<'a> Desired<'a> {
     /// The value of the annotation that asks for a restart of the control plane pods, and the one for the etcd pods. A
     /// new value, whatever it is, restarts them.
     pub(crate) fn restart_at(&self) -> (Option<&str>, Option<&str>) {
-        let value = self
-            .metadata
-            .annotations
-            .get(crate::observed::labels::RESTART_AT)
-            .map_or("", |value| value.trim());
+        let value = self.metadata.annotations.get(labels::RESTART_AT).map_or("", |value| value.trim());
         match value.strip_prefix("etcd/") {
             Some(etcd) => (None, Some(etcd)),
             None => (Some(value).filter(|value| !value.is_empty()), None),

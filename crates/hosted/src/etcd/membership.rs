@@ -3,8 +3,8 @@
 //! There is one step at a time, and each is decided on a member list that etcd has just given. With V voting members
 //! the quorum is V/2 + 1, rounded down. No step leaves fewer healthy members than the quorum.
 
+mod inputs;
 mod new_record;
-mod observed;
 mod presumed;
 mod step;
 

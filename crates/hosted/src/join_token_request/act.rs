@@ -17,7 +17,7 @@ use workload::{Made, Reach, WorkloadCluster, digest, new_token};
 use super::JoinTokens;
 use super::facts::ClusterToken;
 use super::observe::Observed;
-use super::token::{COMPONENT, ID_ANNOTATION, INPUTS_ANNOTATION, REQUEST_LABEL, description};
+use super::token::{self, COMPONENT, ID_ANNOTATION, INPUTS_ANNOTATION, REQUEST_LABEL, description};
 
 /// Label of the Secret with a join token: `controller` or `worker`.
 const ROLE: &str = "k0smotron.io/role";
@@ -135,7 +135,7 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
         .collect();
     labels.extend([
         (LABEL_CLUSTER_NAME, &*cluster),
-        (super::token::CLUSTER, &*cluster),
+        (token::CLUSTER, &*cluster),
         (ROLE, if request.role() == Role::Controller { "controller" } else { "worker" }),
         COMPONENT,
     ]);

@@ -138,7 +138,7 @@ impl JoinTokens {
         let tie = Tie::of(entry.owners(), &request.as_owner());
         let is_restored = tie == Tie::Lost
             && entry.label(COMPONENT.0) == Some(COMPONENT.1)
-            && entry.label(super::token::CLUSTER) == Some(&request.spec.cluster_name)
+            && entry.label(token::CLUSTER) == Some(&request.spec.cluster_name)
             && entry.label(REQUEST_LABEL).is_none_or(|name| name == request.name);
         let ours = tie.holds() || is_restored;
         let is_tracked = request.labels.keys().any(|key| is_tracking(key) && entry.label(key).is_some());

@@ -1,10 +1,10 @@
 //! Which StatefulSets and pods still have the pod template of the Go implementation (T-3).
 
+use api::records::TEMPLATE_LAYOUT as LAYOUT;
 use takeover::hosted::{KEPT, TAKEN_OVER, TakeOverRecord};
 
 use super::Observed;
 use super::facts::{Object, StatefulSetFact};
-use crate::resources::template::LAYOUT;
 
 /// Whether a StatefulSet keeps Go's template.
 pub fn is_in(set: &Object<StatefulSetFact>) -> bool {

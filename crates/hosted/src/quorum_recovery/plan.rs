@@ -31,9 +31,7 @@ pub(crate) fn propose<'a>(situation: &'a Situation<'a>) -> Option<Proposal<'a>> 
             Proposal::step(Step::offline(message, move |plan, permit| write(plan, situation, &step, permit)))
                 .needs(disruption)
         }
-        Next::Wait(progress, timer) => {
-            Proposal { progress: Some(progress), ..Proposal::default() }.again_at(observed, timer)
-        }
+        Next::Wait(reason, message, timer) => Proposal::wait(reason.name, message).again_at(observed, timer),
     })
 }
 

@@ -9,6 +9,7 @@
 
 use api::quorum::{RECOVER_ETCD, RecoveryOffer};
 use api::reasons::cluster::restoring as reasons;
+use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::etcd::membership::Membership;
@@ -18,7 +19,6 @@ use crate::observed::members_record::{MembersRecord, Phase, RecordedMember};
 use crate::observed::survivor::{QuorumRecovery, Stage};
 use crate::preflight::permits::Disruption;
 use crate::preflight::stopping::unless_gone;
-use crate::proposal::Progress;
 use crate::storage::deleted;
 
 /// A pod without data uses all of its grace period. Its node is suspected only if the kubelet has not ended it this much later.
@@ -38,7 +38,7 @@ impl QuorumStep {
 pub enum Next {
     Write(QuorumStep),
     /// Wait, and look again at this time.
-    Wait(Progress, Option<Timestamp>),
+    Wait(Reason, String, Option<Timestamp>),
 }
 
 /// What the recovery does or waits for, unless other operations may go on.
@@ -73,15 +73,12 @@ pub fn next(observed: &Observed, etcd: &Membership, offer: Option<&RecoveryOffer
     let stopping = unless_gone(earlier, observed.control_plane.as_ref(), &observed.pods)
         .or_else(|| unless_gone(earlier, observed.etcd.as_ref(), &observed.etcd_pods));
     if let Some((message, timer)) = stopping {
-        return Some(Next::Wait(
-            Progress::new(reasons::STOPPING.name, message),
-            timer.map(|at| at + KILLING),
-        ));
+        return Some(Next::Wait(reasons::STOPPING, message, timer.map(|at| at + KILLING)));
     }
     // These pods belong to no StatefulSet, so their changes trigger no reconcile.
     let wait = |message: String, seconds| {
         let timer = observed.now.checked_add(SignedDuration::from_secs(seconds)).ok();
-        Some(Next::Wait(Progress::new(reasons::FILLING_VOLUME.name, message), timer))
+        Some(Next::Wait(reasons::FILLING_VOLUME, message, timer))
     };
     if let Some(pod) = former.first() {
         return wait(format!("waiting for pod {} to end", pod.name), 1);

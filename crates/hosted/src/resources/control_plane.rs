@@ -13,7 +13,7 @@ use super::{
     audit, container, eviction, keyring, konnectivity, monitoring, nats, probes, restricted, script, storage,
 };
 use crate::desired::{DataVolume, Desired, canonical};
-use crate::observed::labels::{Component, clean};
+use crate::observed::labels::{self, Component, clean};
 
 /// k0s gives files to the user of a component and then sets their mode (CHOWN, FOWNER), writes to files that belong to
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).
@@ -152,7 +152,7 @@ pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secre
     let mut template = clean(json!({
         "metadata": {
             "labels": desired.metadata.control_plane_pod(),
-            "annotations": restart_at.map(|value| json!({(crate::observed::labels::RESTART_AT): value})),
+            "annotations": restart_at.map(|value| json!({(labels::RESTART_AT): value})),
         },
         "spec": {
             "automountServiceAccountToken": false,

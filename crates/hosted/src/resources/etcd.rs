@@ -9,7 +9,7 @@ use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_o
 use super::template::Template;
 use super::{container, owner_check, restricted, service};
 use crate::desired::{Desired, canonical};
-use crate::observed::labels::{Component, clean};
+use crate::observed::labels::{self, Component, clean};
 use crate::observed::members_record::MembersRecord;
 
 /// A member with data on its volume starts with that. One without waits until the ConfigMap has a file for it, which
@@ -118,7 +118,7 @@ pub fn template(desired: &Desired<'_>) -> Value {
     let mut template = clean(json!({
         "metadata": {
             "labels": desired.metadata.etcd_pod(),
-            "annotations": restart_at.map(|value| json!({(crate::observed::labels::RESTART_AT): value})),
+            "annotations": restart_at.map(|value| json!({(labels::RESTART_AT): value})),
         },
         "spec": {
             "automountServiceAccountToken": false,

@@ -12,8 +12,7 @@ use takeover::hosted::KEPT;
 
 use crate::observed::facts::{Object, PodFact, StatefulSetFact};
 
-pub use api::records::TEMPLATE_INPUTS as INPUTS;
-pub use api::records::TEMPLATE_LAYOUT as LAYOUT;
+pub use api::records::{TEMPLATE_INPUTS as INPUTS, TEMPLATE_LAYOUT as LAYOUT};
 
 /// Annotation of a StatefulSet: the digest of the certificates of the CAs that the pods trust.
 pub const TRUSTED_CAS: &str = "k0smotron.io/authorities";

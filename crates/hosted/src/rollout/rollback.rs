@@ -19,7 +19,7 @@ use crate::desired::{Desired, pod_security};
 use crate::observed::data_record::DataPhase;
 use crate::observed::facts::{Object, PodFact, StatefulSetFact, config_secret};
 use crate::observed::quota::Shortage;
-use crate::observed::{Observed, go_template};
+use crate::observed::{Observed, go_template, labels};
 use crate::preflight::permits::StatefulSetRole;
 use crate::preflight::{keys, mode};
 use crate::resources::etcd::minor;
@@ -214,7 +214,7 @@ fn digest(template: &Template) -> String {
 }
 
 fn restart(template: &Template) -> &Value {
-    &template.body["metadata"]["annotations"][crate::observed::labels::RESTART_AT]
+    &template.body["metadata"]["annotations"][labels::RESTART_AT]
 }
 
 fn without_records(mut template: Template) -> Template {

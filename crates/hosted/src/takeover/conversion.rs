@@ -8,7 +8,7 @@ use takeover::hosted::{self, KEPT};
 use crate::certificates;
 use crate::desired::Desired;
 use crate::observed::facts::{Object, StatefulSetFact};
-use crate::observed::{Observed, go_template};
+use crate::observed::{Observed, go_template, labels};
 use crate::resources::inputs;
 use crate::resources::template::{ENDPOINT, INPUTS};
 use crate::storage::volumes;
@@ -34,7 +34,7 @@ pub fn inputs(observed: &Observed, desired: &Desired<'_>, set: &Object<StatefulS
     spec.storage.get_or_insert_default().etcd.get_or_insert_default().image = None;
     let plain = Desired { spec: &spec, ..desired.clone() };
     let own = if set.name == desired.names.etcd() {
-        let replaced = observed.metadata.annotations.get(crate::observed::labels::REPLACE_MEMBER);
+        let replaced = observed.metadata.annotations.get(labels::REPLACE_MEMBER);
         json!([inputs::etcd(&plain), desired.etcd_image, spec.etcd_replicas(), replaced])
     } else {
         json!([inputs::control_plane(&plain, observed.source.digest()), desired.image])

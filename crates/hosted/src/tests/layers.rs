@@ -15,12 +15,14 @@ const LAYERS: Layers = Layers {
         &["observe", "act"],
         &["controller"],
     ],
+    exceptions: &[("desired", 0), ("desired/tuned", 0), ("desired/unpacked", 0), ("observed/history", 2)],
     rules: 2,
     pure: 4,
 };
 
 /// An operation imports only from those before it. All other folders serve every operation.
 const OPERATIONS: [&str; 19] = [
+    "join_token_request",
     "hosting_cluster",
     "endpoint",
     "storage",
@@ -39,7 +41,6 @@ const OPERATIONS: [&str; 19] = [
     "encryption",
     "data_loss",
     "deletion",
-    "join_token_request",
 ];
 const SHARED: [&str; 6] = ["observed", "desired", "resources", "preflight", "status", "clients"];
 
@@ -104,7 +105,10 @@ fn no_read_calls_a_decision() {
     let modules = modules();
     for module in modules.code.keys().filter(|it| it.split('/').any(|part| part == "observe")) {
         let mut decisions = modules.imports(module);
-        decisions.retain(|it| ["situation", "proposal", "reconcile"].contains(&&**it) || it.contains("plan"));
+        decisions.retain(|it| {
+            ["situation", "proposal", "reconcile"].contains(&&**it)
+                || it.split('/').any(|part| part == "plan")
+        });
         assert_eq!(decisions, [""; 0], "{module}");
     }
 }

@@ -21,6 +21,7 @@ const LAYERS: Layers = Layers {
         ],
         &["observe", "act", "gauges"],
     ],
+    exceptions: &[],
     rules: 1,
     pure: 3,
 };

@@ -9,7 +9,7 @@ use crate::desired::Desired;
 use crate::nodes::only_copy;
 use crate::observed::facts::{Object, PvcFact};
 use crate::observed::names::ordinal;
-use crate::observed::{Observed, count, go_template};
+use crate::observed::{Observed, count, go_template, labels};
 use crate::rollout::window;
 use crate::storage::claims::{claims_of, is_blank, is_stranger, is_unused};
 
@@ -60,7 +60,7 @@ impl Membership {
             replace: observed
                 .metadata
                 .annotations
-                .get(crate::observed::labels::REPLACE_MEMBER)
+                .get(labels::REPLACE_MEMBER)
                 .filter(|name| !name.is_empty())
                 .cloned(),
             leaving: only_copy::leaving(observed).cloned(),
