@@ -1,5 +1,8 @@
 //! The driver: it observes the world, runs the real `plan()`, and reconciles only after a change or when the plan asks for it.
 
+use crate::desired::choice::{Choice, Need};
+use crate::inquiry::{Inquiry, Read};
+use crate::rollout::missing::Missing;
 use api::hosted::DynamicConfigStatus;
 use cluster_api::ValidationError;
 use cluster_api::conditions::find;
@@ -42,8 +45,8 @@ pub struct Manager {
     pub next_check: Timestamp,
     missing_pods: Option<MissingPods>,
     refused_successors: Vec<RefusedSuccessor>,
-    /// The errors of the spec with this generation, and until when they count.
-    trial: Option<(Option<i64>, Vec<ValidationError>, Timestamp)>,
+    /// Why the spec with this generation is refused, and until when that counts.
+    trial: Option<(Option<i64>, Option<ValidationError>, Timestamp)>,
 }
 
 impl World {
@@ -128,7 +131,7 @@ impl World {
         }));
     }
 
-    /// The reads of `observe`, in its order.
+    /// Answers the reads that the manager's own inquiry names.
     fn observe(&mut self, is_live: bool) -> Observed {
         let mut observed = self.api.clone();
         if let Some((stale, _)) = self.manager.stale.clone().filter(|_| !is_live) {
@@ -143,19 +146,56 @@ impl World {
         (observed.pushed, observed.rewrite) = (self.manager.pushed.clone(), self.manager.rewrite.clone());
         observed.control_plane = observed.control_plane.or_else(|| self.recorded_set("kmc-one"));
         observed.etcd = observed.etcd.or_else(|| self.recorded_set("kmc-one-etcd"));
-        self.choose_spec(&mut observed);
-        snapshot_gate::start_without_upgrade(&mut observed);
-        if let Some(file) = request::target(&observed).and_then(|name| self.bucket.files.get(name)) {
+        let mut inquiry = Inquiry::new(is_live, false);
+        while let Some(read) = inquiry.next(&mut observed) {
+            self.read(read, &mut observed, &mut inquiry.choice);
+        }
+        observed
+    }
+
+    fn read(&mut self, read: Read, observed: &mut Observed, choice: &mut Choice) {
+        match read {
+            Read::Spec(Need::RecordedSpec) => choice.recorded = self.accepted_spec.clone().into(),
+            Read::Spec(Need::Trial) => choice.trial = Some(self.try_spec(observed)).into(),
+            Read::Secrets => self.read_snapshots(observed),
+            Read::WhatRuns => self.read_what_runs(observed),
+            Read::Address => {
+                self.manager.refused_successors.retain(|it| it.still_counts(observed));
+                observed.refused_successors.clone_from(&self.manager.refused_successors);
+            }
+            Read::Successor { set, pod } => {
+                let pod = Missing { set: observed.sets().find(|it| it.name == set).unwrap(), name: pod };
+                let refusal = pod.object(observed).and_then(|it| self.refusal(memory(&it.data["spec"])));
+                let refused = refusal.and_then(|why| pod.lasting_refusal(observed, &why));
+                self.manager.refused_successors.extend(refused.clone());
+                observed.refused_successors.extend(refused);
+            }
+            // The world has no routes, and refuses no pod that only tries an image. All else is in the observation already.
+            Read::Routes
+            | Read::DataSource
+            | Read::PlaceOfData
+            | Read::Namespace
+            | Read::Surroundings
+            | Read::ImageCheck(_)
+            | Read::Handshake { .. } => {}
+        }
+    }
+
+    fn read_snapshots(&self, observed: &mut Observed) {
+        if let Some(file) = request::target(observed).and_then(|name| self.bucket.files.get(name)) {
             observed.restore.keys = Some(Ok(file.cas.clone()));
             observed.restore.keyring = file.keyring.as_ref().map(|it| it.fact().clone());
         }
         observed.restore.pending =
             observed.restore.snapshots.iter().find(|(_, it)| it.is_pending()).map(|it| it.0.clone());
+    }
+
+    fn read_what_runs(&mut self, observed: &mut Observed) {
         observed.missing_pods =
-            missing::track(&observed, self.manager.missing_pods.take()).map(|(mut state, to_try)| {
+            missing::track(observed, self.manager.missing_pods.take()).map(|(mut state, to_try)| {
                 for pod in to_try {
-                    let refusal = self.refusal(memory(&pod.object(&observed).unwrap().data["spec"]));
-                    pod.note(&observed, refusal.as_deref(), &mut state);
+                    let refusal = self.refusal(memory(&pod.object(observed).unwrap().data["spec"]));
+                    pod.note(observed, refusal.as_deref(), &mut state);
                 }
                 state
             });
@@ -171,20 +211,9 @@ impl World {
         observed.placement.hosts = (0..NODES).map(host).collect();
         (observed.placement.nodes, observed.placement.down) =
             (observed.placement.hosts.len(), self.dead_nodes.len());
-        self.read_local_data(&mut observed);
-        self.ask_clusters(&mut observed);
-        self.follow_health(&mut observed);
-        if Situation::holds_address(&observed) {
-            followed::hold_address(&mut observed, self.accepted_spec.clone().unwrap());
-        }
-        self.manager.refused_successors.retain(|it| it.still_counts(&observed));
-        observed.refused_successors.clone_from(&self.manager.refused_successors);
-        let refused = is_live.then(|| crate::reconcile::successor(&observed)).flatten().and_then(|pod| {
-            pod.lasting_refusal(&observed, &self.refusal(memory(&pod.object(&observed)?.data["spec"]))?)
-        });
-        self.manager.refused_successors.extend(refused.clone());
-        observed.refused_successors.extend(refused);
-        observed
+        self.read_local_data(observed);
+        self.ask_clusters(observed);
+        self.follow_health(observed);
     }
 
     fn recorded_set(&self, name: &str) -> Option<Object<StatefulSetFact>> {
@@ -192,37 +221,25 @@ impl World {
         replacement::read(&self.api, name, serde_json::from_value(record.clone()).unwrap())
     }
 
-    fn choose_spec(&mut self, observed: &mut Observed) {
-        data_volume::fill_in(observed);
-        let Some(recorded) = self.accepted_spec.clone().filter(|_| !accepted::is_recorded(observed)) else {
-            return;
-        };
+    /// The dry run of a spec, unless the last answer still counts.
+    fn try_spec(&mut self, observed: &Observed) -> (Option<ValidationError>, Timestamp) {
         let known = self
             .manager
             .trial
             .take()
             .filter(|(of, _, until)| *of == observed.generation && *until > observed.now);
-        let trial = known.unwrap_or_else(|| (observed.generation, self.try_spec(observed), self.after(300)));
-        let (_, errors, retry) = self.manager.trial.insert(trial);
-        if !errors.is_empty() {
-            (observed.spec, observed.followed) =
-                followed::last_valid(observed, recorded, errors.clone(), Some(*retry));
-            data_volume::fill_in(observed);
-        }
-    }
-
-    fn try_spec(&self, observed: &Observed) -> Vec<ValidationError> {
-        let mut errors = validation::errors(observed);
-        if errors.is_empty() {
+        let trial = known.unwrap_or_else(|| {
             let desired = validation::desired(observed).unwrap();
             let objects = preview::objects(observed, &desired).unwrap().into_iter().map(|it| it.object);
-            for set in objects.filter(|it| preview::replaces_pods(observed, &desired, it)) {
-                let refusal = self.refusal(memory(&set.data["spec"]["template"]["spec"]));
-                let lasting = refusal.filter(|why| preview::is_lasting(observed, &desired, &set, why));
-                errors.extend(lasting.map(|why| ValidationError::new("spec", "", why)));
-            }
-        }
-        errors
+            let refusal =
+                objects.filter(|it| preview::replaces_pods(observed, &desired, it)).find_map(|set| {
+                    let refusal = self.refusal(memory(&set.data["spec"]["template"]["spec"]));
+                    refusal.filter(|why| preview::is_lasting(observed, &desired, &set, why))
+                });
+            (observed.generation, refusal.map(|why| ValidationError::new("spec", "", why)), self.after(300))
+        });
+        let (_, refusal, until) = self.manager.trial.insert(trial);
+        (refusal.clone(), *until)
     }
 
     fn ask_clusters(&mut self, observed: &mut Observed) {
