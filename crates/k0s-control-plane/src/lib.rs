@@ -187,7 +187,11 @@ impl Controller for ControlPlanes {
     const REPORTS_SLOW_STEPS: bool = true;
 
     async fn observe(&self, reconcile: &Reconcile<K0sControlPlane>) -> anyhow::Result<Observed> {
-        let observed = Box::pin(observe::observe(self, reconcile)).await?;
+        let (mut observed, facts) = Box::pin(observe::observe(self, reconcile)).await?;
+        if let Some(facts) = &facts {
+            Box::pin(observe::for_step(self, reconcile, &mut observed, (facts, &membership::decide(facts))))
+                .await?;
+        }
         self.expiries.set(&reconcile.key, &observed);
         Ok(observed)
     }

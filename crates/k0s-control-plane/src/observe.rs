@@ -23,11 +23,12 @@ use crate::scaling::{self, repair};
 use crate::tunnel::{self, for_users};
 use crate::{ControlPlanes, encryption, endpoint, health, resources};
 
-/// Every read of a reconcile.
+/// The reads that no step depends on. They give the facts about the members, unless the Cluster is missing or the control
+/// plane is being deleted.
 pub async fn observe(
     controller: &ControlPlanes,
     reconcile: &Reconcile<K0sControlPlane>,
-) -> anyhow::Result<Observed> {
+) -> anyhow::Result<(Observed, Option<membership::Facts>)> {
     let object = &reconcile.object;
     let mut observed = Observed::new(object.clone(), reconcile.now);
     (observed.errors, observed.seed) = (reconcile.errors.clone(), reconcile.seed);
@@ -45,7 +46,7 @@ pub async fn observe(
     let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
         controller.workloads.forget(&reconcile.key, &controller.wake);
         controller.monitors.forget(&reconcile.key);
-        return Ok(observed);
+        return Ok((observed, None));
     };
     let key = Key::of(&cluster);
     observed.tunnel = controller.tunnels.objects(&controller.client, &observed).await?;
@@ -92,19 +93,29 @@ pub async fn observe(
     Box::pin(joins::observe(controller, &mut observed, (&reconcile.key, &key))).await?;
     let facts = observed.facts();
     observed.lost_quorum = Box::pin(outage::lost_quorum(controller, &observed, &facts, &key)).await?;
-    let step = membership::decide(&facts);
-    observed.tunnel.clients = tunnel::observe::clients(controller, &observed, &step).await?;
-    if update_checks::raises_minor(&observed, &step) {
+    Ok((observed, Some(facts)))
+}
+
+/// The reads that only the next step about the members needs.
+pub async fn for_step(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+    observed: &mut Observed,
+    (facts, step): (&membership::Facts, &membership::Step),
+) -> anyhow::Result<()> {
+    let Some(key) = observed.cluster.as_ref().map(Key::of) else { return Ok(()) };
+    observed.tunnel.clients = tunnel::observe::clients(controller, observed, step).await?;
+    if update_checks::raises_minor(observed, step) {
         observed.kubelets = Box::pin(read_kubelets(controller, &key)).await?;
     }
-    let is_repairing = observed.errors.is_empty() && repair::recorded_size(&observed).is_some();
+    let is_repairing = observed.errors.is_empty() && repair::recorded_size(observed).is_some();
     if step.needs_new_machine() || is_repairing || observed.restore.record.run_in(Phase::Checked).is_some() {
-        observed.missing = scaling::observe::missing_reference(controller, &observed).await?;
+        observed.missing = scaling::observe::missing_reference(controller, observed).await?;
         observed.adoption.lacks_cluster_config =
-            Box::pin(adoption::observe::lacks_cluster_config(controller, &observed, &key)).await?;
+            Box::pin(adoption::observe::lacks_cluster_config(controller, observed, &key)).await?;
     }
-    Box::pin(original::observe(controller, reconcile, &mut observed, &facts)).await?;
-    Ok(observed)
+    Box::pin(original::observe(controller, reconcile, observed, facts)).await?;
+    Ok(())
 }
 
 /// This follows the workload cluster, because the kubeconfig depends on whether the endpoint answers.

@@ -14,7 +14,7 @@ use workload::Reach;
 
 use super::kubernetes::{NODES, memory};
 use super::world::World;
-use crate::desired::{accepted, followed, preview, validation};
+use crate::desired::{preview, validation};
 use crate::etcd::questions::{self, Turns};
 use crate::observed::facts::{Object, StatefulSetFact};
 use crate::observed::placement::Host;
@@ -24,9 +24,7 @@ use crate::plan::ClusterPlan;
 use crate::reconcile::plan;
 use crate::restore::request;
 use crate::rollout::missing;
-use crate::situation::Situation;
-use crate::snapshot_gate;
-use crate::storage::{data_volume, replacement};
+use crate::storage::replacement;
 
 /// All that a killed manager forgets.
 #[derive(Clone, Default)]
