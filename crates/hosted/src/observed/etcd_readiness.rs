@@ -37,11 +37,6 @@ impl<'a> EtcdReadiness<'a> {
         self.ready().filter(|pod| !pod.deleting).count() >= quorum(self.members().unwrap_or(1))
     }
 
-    /// Whether as many pods are Ready as a quorum needs, including those that are ending.
-    pub fn has_enough_ready_pods(self) -> bool {
-        self.members().is_some_and(|members| self.ready().count() >= quorum(members))
-    }
-
     /// Whether each member has a pod, and all pods are Ready.
     pub fn is_complete(self) -> bool {
         self.members().is_some_and(|members| self.ready().count() >= members.max(self.pods.len()))

@@ -73,7 +73,7 @@ impl Situation<'_> {
             }),
             Blocker::MostNodesDown => dead::most_are_down(observed),
             Blocker::PodOnDeadNode => dead::dead_node(observed).is_some(),
-            Blocker::QuorumLost => etcd.is_some() && !readiness.has_enough_ready_pods(),
+            Blocker::QuorumLost => etcd.is_some() && !readiness.has_quorum(),
             Blocker::EtcdDegraded => etcd.is_some() && !readiness.is_complete(),
             Blocker::TwoMembers => self.record().is_some_and(|record| record.members.len() == 2),
             Blocker::MemberChanging => {

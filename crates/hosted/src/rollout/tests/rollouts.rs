@@ -1,5 +1,6 @@
 //! Which pod restarts, when, and whether a version may follow another.
 
+use crate::tests::settled::later;
 use std::time::Duration;
 
 use jiff::SignedDuration;
@@ -336,4 +337,12 @@ fn pods_restart_although_the_ca_of_etcd_has_no_key() {
     assert_eq!(effects(&plan(&observed)), ["delete Pod kmc-one-2"]);
     observed.secrets.retain(|secret| secret.name != "one-apiserver-etcd-client");
     assert!(!plan(&observed).disruptive, "pods mount this certificate, and it cannot be issued");
+}
+
+#[test]
+fn h23_members_that_are_ending_are_no_quorum_for_an_urgent_restart() {
+    let mut observed = later(settled(ETCD), 350 * 86_400);
+    assert_eq!(plan(&observed).step, "RestartControlPlane");
+    observed.etcd_pods[1..].iter_mut().for_each(|pod| pod.deleting = true);
+    assert_ne!(plan(&observed).step, "RestartControlPlane");
 }
