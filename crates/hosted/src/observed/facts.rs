@@ -159,6 +159,10 @@ impl ServiceFact {
 }
 
 pub(crate) fn service(mut object: DynamicObject) -> anyhow::Result<ServiceFact> {
+    // Load balancer controllers write conditions without a time, which the API server stores and k8s-openapi refuses.
+    if let Some(status) = object.data.get_mut("status").and_then(Value::as_object_mut) {
+        status.remove("conditions");
+    }
     let (spec, status): (ServiceSpec, ServiceStatus) =
         (take(&mut object, "spec")?, take(&mut object, "status")?);
     let node_port = |port: ServicePort| Some((port.name?, u16::try_from(port.node_port?).ok()?));

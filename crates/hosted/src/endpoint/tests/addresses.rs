@@ -72,3 +72,11 @@ fn an_address_of_a_balancer_stays_while_it_is_listed() {
     assert_eq!(at(&["192.0.2.8"]), "192.0.2.8", "its node is away");
     assert_eq!(at(&["192.0.2.7", "192.0.2.8"]), "192.0.2.8", "and back");
 }
+
+#[test]
+fn a_service_is_read_although_its_condition_has_no_time() {
+    let condition = json!({"type": "LoadBalancerPortsError", "status": "True", "reason": "A", "message": "", "lastTransitionTime": null});
+    let status = json!({"conditions": [condition], "loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}});
+    let service = serde_json::from_value(json!({"metadata": {"name": "a"}, "status": status})).unwrap();
+    assert_eq!(observed::facts::service(service).unwrap().balancers, ["192.0.2.1"]);
+}
