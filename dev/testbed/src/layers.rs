@@ -85,7 +85,8 @@ impl Modules {
         let used: Vec<_> = trees.flat_map(leaves).map(|path| absolute(module, &path)).collect();
         // A path in the code may begin with a module that a `use` has brought in.
         let in_code = code.split(|it: char| !it.is_alphanumeric() && !"_:".contains(it)).filter_map(|path| {
-            let (first, rest) = path.split_once("::")?;
+            // One that ends so is followed by braces, in a `use`.
+            let (first, rest) = path.split_once("::").filter(|_| !path.ends_with("::"))?;
             let imported = used.iter().find(|it| it.rsplit('/').next() == Some(first));
             Some(
                 imported

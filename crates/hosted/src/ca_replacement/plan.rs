@@ -1,7 +1,6 @@
 //! The writes that replace the CAs.
 
 use api::reasons::cluster::events::CAS_REPLACED;
-use kube::ResourceExt as _;
 use reconcile::{Effect, Event};
 use serde_json::json;
 

@@ -4,7 +4,6 @@ use api::reasons::cluster::events as event;
 use api::reasons::cluster::kubeconfig_secret_available::NOT_OURS;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Secret;
-use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Guard, ObjectId};
 use serde_json::json;
 use workload::keys::KubeconfigState;

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use k0s::digest;
-use kube::ResourceExt as _;
 use serde_json::Value;
 use takeover::hosted::KEPT;
 

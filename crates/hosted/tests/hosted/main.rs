@@ -21,7 +21,7 @@ mod members;
 mod names;
 mod not_taken_over;
 mod pruning;
-mod recovery;
+mod restore;
 mod restored;
 mod routing;
 mod runs;
