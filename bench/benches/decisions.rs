@@ -5,9 +5,9 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use hosted::reconcile::{decide, plan};
 use hosted::situation::Situation;
-use hosted::{action, certificates, desired, endpoint, observed};
+// The observations import these modules from the crate root.
+use hosted::{action, certificates, desired, endpoint, observed, plan, reconcile, resources};
 
 // The observations of the tests of this controller.
 #[allow(dead_code, clippy::pedantic)]
@@ -26,13 +26,13 @@ fn settled(criterion: &mut Criterion) {
         criterion.bench_function(
             &format!("hosted cluster, settled, {name}: observation to step"),
             |bencher| {
-                bencher.iter(|| decide(&Situation::of(black_box(&observed)).unwrap()));
+                bencher.iter(|| drop(reconcile::decide(&Situation::of(black_box(&observed)).unwrap())));
             },
         );
         criterion.bench_function(
             &format!("hosted cluster, settled, {name}: observation to plan"),
             |bencher| {
-                bencher.iter(|| plan(black_box(&observed)));
+                bencher.iter(|| reconcile::plan(black_box(&observed)));
             },
         );
     }
