@@ -8,7 +8,7 @@
 
 mod act;
 pub mod action;
-pub mod ca_replacement;
+mod ca_replacement;
 pub mod certificates;
 mod clients;
 mod controller;

@@ -4,6 +4,8 @@
 //! first made independent of the StatefulSets, and have a copy of the CAs by the end (H-9); the others are deleted.
 //! etcd stays while the pods of the control plane stop, for a limited time (H-101). With `--cascade=orphan`, only the
 //! finalizer is removed.
+//!
+//! Before all of that, `snapshot_gate` may make the deletion wait for a Snapshot.
 
 use jiff::{SignedDuration, Timestamp};
 

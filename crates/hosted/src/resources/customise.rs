@@ -5,7 +5,7 @@
 
 mod guard;
 mod json_patch;
-mod strategic;
+pub mod strategic;
 
 use api::hosted::{Patch, PatchType, PodTemplate};
 use cluster_api::ValidationError;
