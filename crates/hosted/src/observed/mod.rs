@@ -29,8 +29,7 @@ use workload::{PushFailure, Reach};
 
 use crate::desired::Operator;
 use crate::endpoint::facts::routes::Routes;
-use crate::etcd;
-use crate::etcd::facts::MemberList;
+use crate::etcd::facts::{MemberList, QuorumFacts};
 use crate::hosting_cluster::facts::Hosting;
 use crate::restore::facts::RestoreFacts;
 use facts::{
@@ -123,7 +122,7 @@ pub struct Observed {
     pub restore: RestoreFacts,
     /// What is known of an etcd without a quorum.
     #[serde(skip)]
-    pub quorum: etcd::facts::QuorumFacts,
+    pub quorum: QuorumFacts,
     /// `spec` has the recorded address in place of the user's, because pods get no new template.
     pub holds_address: bool,
     /// During the take-over of a control plane in a hosting cluster: its CA, if the kubeconfig here has the same one.
