@@ -8,7 +8,10 @@ mod columns;
 use serde_json::{Value, json};
 
 pub use self::columns::Column;
-use self::columns::{AGE, CLUSTER, CONFIG_COLUMNS, CONTROL_PLANE_COLUMNS_IN_V1BETA1, PAUSED, column, wide};
+use self::columns::{
+    AGE, BACKUP, CLUSTER, CONFIG_COLUMNS, CONTROL_PLANE_COLUMNS_IN_V1BETA1, MESSAGE, PAUSED, STALLED, STATE,
+    column, wide,
+};
 use crate::{
     control_plane::K0smotronControlPlaneTemplateSpec,
     control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplateSpec},
@@ -202,7 +205,7 @@ pub const KINDS: &[Kind] = &[
                     AGE,
                     column("Version", "string", ".spec.version"),
                     PAUSED,
-                    column("Message", "string", ".status.conditions[?(@.type=='Reconciled')].message"),
+                    MESSAGE,
                 ],
             )
         },
@@ -241,6 +244,10 @@ pub const KINDS: &[Kind] = &[
                     AGE,
                     column("Version", "string", ".spec.version"),
                     PAUSED,
+                    STATE,
+                    STALLED,
+                    BACKUP,
+                    MESSAGE,
                 ],
             )
         },
@@ -359,6 +366,10 @@ pub const KINDS: &[Kind] = &[
                     column("Available", "string", ".status.conditions[?(@.type=='Available')].status"),
                     column("Endpoint", "string", ".status.endpoint.host"),
                     AGE,
+                    STATE,
+                    STALLED,
+                    BACKUP,
+                    MESSAGE,
                 ],
             )
         },

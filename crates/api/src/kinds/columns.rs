@@ -26,6 +26,16 @@ pub(super) const fn wide(name: &'static str, type_: &'static str, path: &'static
 pub(super) const AGE: Column = column("Age", "date", ".metadata.creationTimestamp");
 pub(super) const CLUSTER: Column = column("Cluster", "string", CLUSTER_LABEL);
 pub(super) const PAUSED: Column = wide("Paused", "string", ".status.conditions[?(@.type=='Paused')].status");
+/// The reason tells a hibernation from an outage.
+pub(super) const STATE: Column =
+    column("State", "string", ".status.conditions[?(@.type=='Available')].reason");
+/// A hosted control plane stays Available and Reconciled while its rollout is stuck, or its backups fail.
+pub(super) const STALLED: Column =
+    column("Stalled", "string", ".status.conditions[?(@.type=='Stalled')].reason");
+pub(super) const BACKUP: Column =
+    column("Backup", "string", ".status.conditions[?(@.type=='BackupReady')].reason");
+pub(super) const MESSAGE: Column =
+    column("Message", "string", ".status.conditions[?(@.type=='Reconciled')].message");
 pub(super) const CONFIG_COLUMNS: &[Column] = &[
     CLUSTER,
     column("Ready", "boolean", ".status.initialization.dataSecretCreated"),
