@@ -1,5 +1,7 @@
 //! A cluster with a worker hibernates, restarts in its window with a second pod, and is scaled by an autoscaler (H-26,
 //! H-29, H-69, H-70). It belongs to the long run, because autoscalers take minutes.
+//!
+//! Scenario `availability`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

@@ -1,5 +1,7 @@
 //! A control plane that restarts on an empty volume keeps its Helm releases. It belongs to the long run, because it needs a
 //! genuine k0s, and only versions before 1.36 are at risk.
+//!
+//! Scenario `charts`.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Clusters on MariaDB, on NATS and on a shared etcd. It belongs to the long run, because it starts six control planes.
+//!
+//! Scenario `databases`.
 
 use anyhow::{Result, ensure};
 use e2e::writer::Writer;

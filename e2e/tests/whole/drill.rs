@@ -1,4 +1,7 @@
 //! An operator follows the manual: the production cluster, its restore drill, and the other dangerous procedures.
+//!
+//! Scenario `drill`: the output must be the manual's. Steps: `create`, `lose`, `restore`, `undo`, `bucket`, `new-cas`,
+//! `delete`.
 
 use std::fs;
 use std::path::PathBuf;

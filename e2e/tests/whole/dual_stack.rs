@@ -1,4 +1,6 @@
 //! A Service with both IP families. It needs a test bed with `K0SMOTRON_DUAL_STACK=1`.
+//!
+//! Scenario `dual-stack`.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e::demo::Demo;

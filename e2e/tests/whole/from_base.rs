@@ -1,4 +1,6 @@
 //! The upgrade by clusterctl from a release in `e2e/upgrade-from`, with pods and hosts (H-28, R-2).
+//!
+//! Scenario `from-base`. Run it through the stage `upgrade_whole`.
 
 use std::path::PathBuf;
 

@@ -1,5 +1,7 @@
 //! A control plane whose pods run in a workload cluster (H-48 to H-50). It belongs to the long run, because that cluster is
 //! away for five minutes.
+//!
+//! Scenario `hosting`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

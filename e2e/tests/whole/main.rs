@@ -3,6 +3,16 @@
 //!
 //! It is a single test, because each scenario uses the results of the former ones, and starting a test bed takes a
 //! minute. Scenarios that do not disturb each other run at the same time.
+//!
+//! Scenario `smoke`: one hosted cluster with a worker.
+//!
+//! Scenario `hosted`: the shipped template with a worker, each storage, and etcd faults.
+//!
+//! Scenario `machines`: a K0sControlPlane's life.
+//!
+//! Scenario `upgrade`: upgrades of the providers.
+//!
+//! Scenario `faults`: killed managers and stale caches.
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
 
 mod availability;

@@ -1,4 +1,6 @@
 //! Mistakes whose outcome real k0s, the kubelet and admission decide (K0S-7, H-77 to H-79).
+//!
+//! Scenario `mistakes`: invalid k0s configurations, a proxy, and crashing and refused pods. It needs real k0s.
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};

@@ -1,4 +1,6 @@
 //! Sidecars for metrics (H-71) and NetworkPolicies (H-61). It belongs to the long run, because it needs kube-router.
+//!
+//! Scenario `observed`.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e::demo::Demo;

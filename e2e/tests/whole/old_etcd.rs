@@ -1,4 +1,6 @@
 //! The etcd of Go 2.0.4 grows, and goes up two minor versions (K0S-34, K0S-35).
+//!
+//! Scenario `old-etcd`: etcd 3.5.13 is held back, and reaches 3.7 through a later 3.5 and 3.6.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -1,5 +1,7 @@
 //! Clusters that share the address of a Traefik (H-39, H-40). It belongs to the long run, because Traefik takes minutes
 //! to build.
+//!
+//! Scenario `one-address`.
 
 pub mod from_base;
 

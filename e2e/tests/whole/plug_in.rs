@@ -1,4 +1,8 @@
 //! `kubectl k0smotron` as developers and CI jobs use it, with no other role than `edit`.
+//!
+//! Scenario `plug-in`.
+//!
+//! Scenario `interrupted`: jobs that get signals.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;

@@ -1,4 +1,6 @@
 //! Images by digest from a registry with a password. It belongs to the long run, because they take a while to push.
+//!
+//! Scenario `private-images`.
 
 use anyhow::{Result, ensure};
 use e2e::images;

@@ -1,4 +1,6 @@
 //! The standalone file with a real pod, on a cluster that has neither cert-manager nor Cluster API yet.
+//!
+//! Scenario `standalone`.
 
 use std::time::Instant;
 

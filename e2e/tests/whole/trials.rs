@@ -1,4 +1,6 @@
 //! Clusters that take turns on one host of a pool, and end when their time to live is over (H-67, R-4).
+//!
+//! Scenario `trials`.
 
 use anyhow::{Result, ensure};
 use e2e::demo::Demo;

@@ -1,4 +1,6 @@
 //! Pods of the image with shared binaries run them from the image, whatever another image has left on their volume (H-95).
+//!
+//! Scenario `unpacked`. Run it through its stage.
 
 use anyhow::{Result, ensure};
 use e2e::{images, unpacked};

@@ -1,5 +1,15 @@
 //! Ordinary faults on real k0s, from `faults.yaml`. Each must turn a condition red, be the first cause that `describe`
 //! names, look as the manual shows it, and end by the remedy that was printed.
+//!
+//! Scenario `catalogue`. It runs alone. `K0SMOTRON_ONLY` selects faults, or the clusters `shop`, `trio`, `demo`, `yard`
+//! and `metal`. The condition must change within two minutes. Where a change should be taken back, a new pod must be
+//! scheduled within three, without a repair. After the remedy, `describe` must have no finding, and every Machine must
+//! run a new pod whose log can be read; without Machines, the scheduler must judge a new pod. A failure does not end
+//! the run, and a cluster that does not recover is replaced.
+//!
+//! Scenario `catalogue-go`: the faults of hosted clusters under the Go manager. It prints for how many a condition is
+//! not green after two minutes, and for how many a condition names the cause. It fails only if a fault cannot be
+//! caused.
 
 mod subject;
 mod table;

@@ -1,4 +1,10 @@
 //! Clusters for CI jobs with no setting that a user would not make. It needs real k0s, and restarts a manager.
+//!
+//! Scenario `ci-clusters`. It runs alone. Steps: `namespaces` (pods and deletions without Nodes), `class` (the same in
+//! README's cluster), `spec`, `api-machinery` (its conformance tests that need no Node; `K0SMOTRON_FOCUS` selects
+//! some), `pool` (hits, misses, a restarted spare, a killed keeper), `old-spare` (a wrong clock, a killed job), `race`
+//! (fifty jobs for five spares), `official-image` (a new cluster and an upgrade without the recommended image),
+//! `full-node` (a restricted cluster's upgrade).
 
 mod api_machinery;
 mod images;

@@ -1,5 +1,26 @@
 //! The unchanged providers for vSphere, AWS and KubeVirt against simulators. Each instance is a host of the test bed that
 //! boots from the user data which the provider has sent.
+//!
+//! The scenarios run the commands of the guides on the shipped templates, and add only the k0s settings that test bed
+//! hosts need. Each check of a cluster on machines also looks for CA keys and valid controller tokens in the user data.
+//! An instance starts and ends at once, without a shutdown. On AWS, HAProxy follows the registered targets, and needs
+//! 30 s to notice a dead one. Each host enforces its security groups, and pods of the management cluster cannot reach
+//! it directly; the load balancer's own group is not enforced.
+//!
+//! Scenarios `vsphere-hosted`, `aws-hosted`. Steps: `create-previous`, `scale`, `upgrade`, `terminate-worker`,
+//! `delete`.
+//!
+//! Scenarios `vsphere-machines`, `aws-machines`: the same steps, and `terminate-controller`.
+//!
+//! Scenarios `vsphere-zones`, `aws-zones`. Steps: `create-with-typo`, `zone`, `replace`, `rollout-with-typo`, `delete`.
+//!
+//! Scenarios `vsphere-defaults`, `aws-defaults`. Steps: `create`, `only-controller` (its deletion is refused), on AWS
+//! `tokens` (a pool grows after two rotations), `delete`, `create-three`, `delete`.
+//!
+//! Scenario `aws-pool`. Steps: `too-large`, `create-large` (a tunnel and a file), `delete`, `create-alone`, `pool` (two
+//! new versions, and a move between them), `delete`.
+//!
+//! Scenario `kubevirt-hosted`. Steps: `example`, `delete-example`.
 
 mod aws;
 mod failures;

@@ -1,4 +1,12 @@
 //! Clusters on Cluster API's Docker provider, and Cluster API's e2e specs.
+//!
+//! Scenario `docker-provider`: `K0SMOTRON_ONLY` selects among `lab` (three controllers without `version` scale to five
+//! and back, and a removed container is replaced, while no write is lost), `tunnel` (the same manifest with kubelets
+//! runs a pod, answers through both tunnelling kubeconfigs, and opens only its health paths), `template`
+//! (`docker-machines` with an endpoint on port 443 serves kubectl, pods and logs) and `class` (`docker` gives a Ready
+//! worker, and a MachinePool follows a new version).
+//!
+//! Scenario `conformance`: those specs.
 
 mod hosted;
 mod on_machines;

@@ -1,5 +1,8 @@
 //! The take-over of clusters that the Go implementation has created, and the way back, by the commands of the migration
 //! guide. The Go manager is a black box. Steps read what they need from the clusters, so each can be repeated alone.
+//!
+//! Scenario `from-go`: with Go 2.1.0 it covers each storage, an ingress, machines behind a tunnel, the way back,
+//! conversions and restores. With 1.10 it covers only the take-over of one hosted cluster and one on machines.
 
 mod changes;
 mod clusters;

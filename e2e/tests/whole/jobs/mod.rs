@@ -1,4 +1,6 @@
 //! `provisionJob` in a tenant's namespace with a mesh and a required label, with OpenSSH behind a wrapper, and controller tokens.
+//!
+//! Scenario `jobs`: with mistakes, a killed pod and deletions.
 
 mod tokens;
 

@@ -1,4 +1,7 @@
 //! The shipped templates give whole clusters: real k0s with its own containerd, pod network and add-ons.
+//!
+//! Scenarios `kubernetes-hosted`, `kubernetes-machines`, `kubernetes-ingress`, `kubernetes-application`,
+//! `kubernetes-lan`. See `e2e/conformance/README.md`.
 
 mod application;
 pub mod cluster;

@@ -1,4 +1,6 @@
 //! `spec.backup.before` on a lived-in controller with a worker (C-94, C-95).
+//!
+//! Scenario `before-machines`: the same as `before-hosted`, with the further step `recreate`.
 
 use std::time::Instant;
 

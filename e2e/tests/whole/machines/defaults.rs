@@ -1,4 +1,11 @@
 //! Clusters on machines that set nothing. CI has the smallest one: a controller on sqlite, from the shipped ClusterClass.
+//!
+//! Scenario `defaults`: that smallest cluster gains and loses an API server flag.
+//!
+//! Scenario `defaults-machines`. It needs real k0s. `K0SMOTRON_ONLY` selects among parts that run at the same time:
+//! `one`, `three` (controllers in a full pool get a flag, lose it, take back a typo and outlive two certificate
+//! lifetimes); `workers` (a budget, hosts with an older k0s, a dead worker and the cleanup; needs
+//! `K0S_BINARY_PREVIOUS`); `view` (that role finds no planted secret).
 
 mod flags;
 mod view;

@@ -1,4 +1,7 @@
 //! Three controllers on a pool with two hosts in each of three failure domains.
+//!
+//! Scenario `domains`: one controller per failure domain, also after a rollout that waits during two partitions, and a
+//! repair when a domain is full. `partitions` is another name for it.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};

@@ -1,4 +1,6 @@
 //! Certificates that the manager cannot renew: a user does what the condition says, before and after they expire.
+//!
+//! Scenario `expiry`. It needs real k0s.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! A MachineHealthCheck of Cluster API marks controllers whose bootstrap fails.
+//!
+//! Scenario `health`.
 
 use anyhow::{Result, ensure};
 use serde_json::json;

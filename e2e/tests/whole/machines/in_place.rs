@@ -1,4 +1,6 @@
 //! Workers of a pool without a free host are updated in place, by the runtime extension.
+//!
+//! Scenario `in-place`.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

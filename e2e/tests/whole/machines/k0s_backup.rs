@@ -1,4 +1,6 @@
 //! The way by `k0s backup`, with the commands of the manual.
+//!
+//! Scenario `k0s-backup`.
 
 use anyhow::{Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};

@@ -1,4 +1,7 @@
 //! Snapshots of controllers without kubelets (S-8), in the store of a company.
+//!
+//! Scenario `no-kubelets`: scheduled Snapshots in a self-signed MinIO behind Squid, the loss of all three controllers,
+//! a restore from the bucket and a census. It needs real k0s.
 
 use anyhow::{Context, Result, ensure};
 use api::snapshot::{FAILED, SCHEDULED, TRIGGER};

@@ -1,5 +1,9 @@
 //! What happens to a control plane over the years: it loses a host, gets a new version in place, is replaced for a new
 //! argument, and is deleted in the middle of the next rollout.
+//!
+//! Scenario `operation`.
+//!
+//! Scenario `killed-operation`: repairs, an update and a rollout, with a manager that is killed midway.
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;

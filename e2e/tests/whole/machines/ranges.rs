@@ -1,4 +1,6 @@
 //! A manifest that is generated again, with other ranges (K0S-31).
+//!
+//! Scenario `hosted-ranges`.
 
 use std::path::Path;
 

@@ -1,4 +1,6 @@
 //! One of three hosts is destroyed, and later two at once.
+//!
+//! Scenario `repairs`.
 
 use std::time::{Duration, Instant};
 

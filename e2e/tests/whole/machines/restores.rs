@@ -1,4 +1,10 @@
 //! Restores from Snapshots. Three real controllers are expensive, so one cluster also goes through a move and restarts.
+//!
+//! Scenario `years`: a move, certificate restarts and the loss of all controllers.
+//!
+//! Scenario `single-restore`: sqlite restores.
+//!
+//! Scenario `census-machines`: an etcd restore and a rollout keep every object.
 
 use anyhow::{Context, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};

@@ -1,4 +1,6 @@
 //! Each cause and each strategy of a rollout, while a client writes.
+//!
+//! Scenario `rollouts`.
 
 use anyhow::{Result, ensure};
 use serde_json::json;

@@ -1,4 +1,6 @@
 //! Hosts with a misleading first interface are shut down in turn. Later one is lost, and returns after its replacement.
+//!
+//! Scenario `site`: with `nodeAddress`, and behind the manual's HAProxy.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Control planes without an etcd of their own.
+//!
+//! Scenarios `postgresql`, `external-etcd`, `single`.
 
 use anyhow::Result;
 use serde_json::{Value, json};

@@ -1,4 +1,9 @@
 //! A rollout to a configuration with which no API server starts, from the default template.
+//!
+//! Scenario `typos`: `describe` quotes the error, the API serves past the join timeout, and the correction ends the
+//! rollout without a login. It needs real k0s. `K0SMOTRON_ONLY` selects among `one`, `three` (controllers, with an
+//! unknown flag), `late` (a missing file) and `without-ssh` (hosts that boot from user data), which run at the same
+//! time.
 
 use std::borrow::Borrow;
 use std::time::{Duration, Instant};

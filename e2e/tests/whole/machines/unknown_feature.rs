@@ -1,4 +1,6 @@
 //! Running clusters whose records name a feature of a later release, as they do after a rollback (P-44).
+//!
+//! Scenario `unknown-feature`: they get no write, and go on afterwards. Steps: `hosted`, `machines`.
 
 use std::time::Duration;
 

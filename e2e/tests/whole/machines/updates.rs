@@ -1,4 +1,6 @@
 //! Three controllers with kubelets get new versions in place, after a first attempt with a wrong URL.
+//!
+//! Scenario `updates`.
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;

@@ -1,4 +1,7 @@
 //! A cluster whose only controller is its endpoint gets the manifest of the flavor `keepalived` (I-23, I-24, K0S-31).
+//!
+//! Scenario `virtual-address`: with a worker, kept ranges, a census and a killed holder of the address. It needs real
+//! k0s.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

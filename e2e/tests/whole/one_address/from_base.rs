@@ -1,4 +1,7 @@
 //! A cluster behind an Ingress and a join token, both from the last release, after the upgrade of the managers.
+//!
+//! Scenario `one-address-from-base`: the token joins a host, and a rollout moves the API proxy while a pod uses it. It
+//! needs real k0s and a test bed without providers.
 
 use anyhow::{Context as _, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};

@@ -1,4 +1,8 @@
 //! Sequences of operations that are each harmless alone, and together can cost the API or the data.
+//!
+//! Scenario `overlaps`: each recipe has its own hosted cluster. It needs real k0s. `K0SMOTRON_ONLY` selects among `1`,
+//! `6` (quotas); `2`, `8`, `9` (deleted PVCs); `3-hibernation`, `3-restore`, `4` (typos); `5` (a member's replacement);
+//! `7a`, `7b` (a full etcd on a tmpfs).
 
 use std::time::{Duration, Instant};
 

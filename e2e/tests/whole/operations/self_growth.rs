@@ -1,4 +1,8 @@
 //! Databases outgrow their volumes, and nobody acts (H-127 to H-129).
+//!
+//! Scenario `self-growth`: writers fill XFS volumes of 1 GiB with 600 MiB; then a member's replacement and restores. It
+//! needs real k0s, and runs alone because it limits the gap between writes. `K0SMOTRON_ONLY` selects among `etcd`,
+//! `sqlite` and `limits` (a class that cannot expand, and the maximum).
 
 use std::ops::Range;
 use std::time::{Duration, Instant};

@@ -1,4 +1,8 @@
 //! Random operations overlap while a client writes. It checks with real pods what the controller's simulation assumes.
+//!
+//! Scenario `soak`: after each round of two or three operations, the cluster must reach its spec with every
+//! acknowledged write. It needs real k0s, and a `K0S_BINARY_NEXT` of the same minor version. `K0SMOTRON_ONLY` selects
+//! among the clusters `three`, `one` (etcd members) and `sqlite`.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -1,4 +1,8 @@
 //! Foreground deletion, with which Argo CD prunes: the garbage collector deletes all that an object owns at once.
+//!
+//! Scenario `foreground-hosted`. Steps: `standalone`, `worker`, `parts`, `cluster`, `files`.
+//!
+//! Scenario `foreground-machines`. Steps: `controller`, `parts`, `cluster`.
 
 use std::time::Duration;
 

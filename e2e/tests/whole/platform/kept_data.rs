@@ -1,4 +1,6 @@
 //! A hosted cluster is deleted and comes back on its kept PVCs, with its CAs. No empty cluster gets them (H-9).
+//!
+//! Scenario `kept-data`. It needs real k0s. Steps: `down`, `foreground`, `empty`, `ci`.
 
 use std::time::Duration;
 

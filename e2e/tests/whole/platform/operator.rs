@@ -1,5 +1,9 @@
 //! The Cluster API operator installs and upgrades our providers by the manual's commands, with real cert-manager. Then
 //! it installs them again as k0rdent would.
+//!
+//! Scenario `operator`. It needs a test bed without providers. Steps: `operator`, `core`, `install`, `create`,
+//! `upgrade`, `delete`, `uninstall`; then, in `kcm-system` as k0rdent has it, `provider-chart`, `variables`, `helm`,
+//! `backup`, `plug-in`, `way-back`, `helm-uninstall` and, with helm-controller, `helm-release`.
 
 use anyhow::{Context, Result, bail, ensure};
 use e2e::bed::NAMESPACE;

@@ -1,4 +1,8 @@
 //! Somebody deletes too much.
+//!
+//! Scenario `empty-restart`: deleted StatefulSets and volumes.
+//!
+//! Scenario `namespace-deletion`: the hosts of a deleted namespace are cleaned.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Snapshots of a hosted cluster with sqlite in a tenant's namespace: bad input, schedule, retention, and silence.
+//!
+//! Scenario `backups`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,4 +1,6 @@
 //! Hosted clusters are restored with `kubectl create`, which keeps neither finalizers nor the owners of fields.
+//!
+//! Scenario `restore-by-hand`.
 
 use std::time::Duration;
 

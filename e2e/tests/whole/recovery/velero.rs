@@ -1,5 +1,8 @@
 //! The management cluster is lost. Real Velero restores a namespace into a new one, and Snapshots restore the data. The
 //! scenario removes the test bed that it is given, so it runs alone.
+//!
+//! Scenario `velero`. It needs real k0s. Steps: `create`, `snapshots`, `backup`, `lose`, `new`, `restore`, `data`,
+//! `compare`, `change`, `delete`.
 
 pub mod server;
 

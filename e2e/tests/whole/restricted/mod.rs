@@ -1,4 +1,8 @@
 //! Hosted control planes with real k0s in a namespace that enforces the Pod Security Standard `restricted`.
+//!
+//! Scenario `restricted`: lived-in clusters with audit, encryption and monitoring have a random uid, and `/proc` must
+//! show that uid and no capability for each process. Steps: `refusal`; `etcd`, `sqlite` or `postgresql` for a new
+//! cluster; `restore`, `restart`, `range` (another uid), `images` (no launcher, no tag).
 
 mod lived_in;
 mod processes;

@@ -1,4 +1,7 @@
 //! A cluster of the released manager becomes restricted, and returns to root.
+//!
+//! Scenario `restricted-switch`: with a census. It has the steps of `restricted`, and `released-etcd`,
+//! `released-sqlite`, `switch`, `back`.
 
 use std::path::Path;
 

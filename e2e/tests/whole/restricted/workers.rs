@@ -1,4 +1,6 @@
 //! The flavor `hcp` with a restricted control plane and two whole workers.
+//!
+//! Scenario `restricted-workers`. Steps: `up`, `pods`, `conformance`, `down`.
 
 use anyhow::{Result, bail, ensure};
 use serde_json::json;

@@ -1,4 +1,7 @@
 //! Personal kubeconfigs, the audit log and encrypted Secrets. These scenarios need real k0s.
+//!
+//! Scenarios `security-access`, `security-audit`, `security-encryption`, `security-on-machines`. Each has the module of
+//! its name.
 
 mod access;
 mod audit;

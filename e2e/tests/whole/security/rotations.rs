@@ -1,5 +1,9 @@
 //! Rotations cost no Secret: neither with several API servers on kine, nor when an old copy of the data returns (H-102,
 //! H-150, H-151).
+//!
+//! Scenario `security-rotations`. Steps: `refusal`, of several new NATS replicas; `recover`, from a member that has
+//! missed two rotations; `postgresql 10` and `nats 10`, so many rotations on three replicas under a writer; `cost`, of
+//! complete lists.
 
 mod cost;
 mod servers;

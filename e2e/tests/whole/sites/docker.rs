@@ -1,4 +1,6 @@
 //! The ClusterClass for the Docker provider, with the provider of the test bed in its place.
+//!
+//! Scenario `docker`: that class, and Ignition.
 
 use anyhow::{Context, Result, ensure};
 use e2e::topology;

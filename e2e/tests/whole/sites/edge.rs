@@ -1,4 +1,6 @@
 //! A control plane on machines behind a NAT, which the management cluster reaches only through its tunnel.
+//!
+//! Scenario `edge`.
 
 use std::path::PathBuf;
 

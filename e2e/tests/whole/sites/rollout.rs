@@ -1,4 +1,6 @@
 //! The long life of a cluster behind a NAT.
+//!
+//! Scenario `tunnel`: growth and a rollout.
 
 use std::collections::BTreeSet;
 

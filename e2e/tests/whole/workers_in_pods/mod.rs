@@ -1,4 +1,8 @@
 //! `kubectl k0smotron up --workers` with real k0s, in a management network that checks source addresses.
+//!
+//! Scenario `workers`. Steps: `refusal`, `tutorial` (its jobs and a keeper, with the plugin's image), `failure`,
+//! `metrics` (namespaces are deleted as a worker comes and goes), `spare`, `helm` (the chart of `helm create`); `up`,
+//! `load`, `traffic`, `conformance`, `down`; `many`, with fifty jobs.
 
 mod kept;
 mod many;

@@ -1,4 +1,6 @@
 //! One controller with static configuration, whose host is the endpoint (C-82, I-23, I-24).
+//!
+//! Scenario `static-adoption`: it is adopted, grows, and moves from its host's address to a load balancer.
 
 use anyhow::{Result, ensure};
 use serde_json::json;

@@ -1,4 +1,6 @@
 //! Three controllers and a worker that were installed with a shell are adopted, updated and replaced (C-80).
+//!
+//! Scenario `adoption`: with refusals, the report and unchanged processes. Its steps can be typed.
 
 mod by_hand;
 mod default_installation;

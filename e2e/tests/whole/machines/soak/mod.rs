@@ -1,5 +1,10 @@
 //! Random operations overlap on controllers without kubelets, while a client writes. It checks with real k0s what the
 //! model in `membership` assumes.
+//!
+//! Scenario `soak-machines`: rounds include outages of hosts and mistyped flags. After each, the cluster must reach its
+//! spec with every acknowledged write, etcd must have one voter for each Machine and no other member, and the free
+//! hosts must be clean. It shortens the minute after a join to ten seconds, and needs the same k0s as `soak`.
+//! `K0SMOTRON_ONLY` selects among the clusters `three` and `one` (controllers).
 
 mod rounds;
 mod user;

@@ -1,4 +1,6 @@
 //! An upgrade while one worker is dead and one host is free.
+//!
+//! Scenario `dead-worker`.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! The classes `k0s-remote` and `k0smotron-remote`, which users have applied from adbdf4fc.
+//!
+//! Scenarios `k0s-remote`, `k0smotron-remote`: a cluster of that class, which comes from the git history, is upgraded
+//! and moved to the successor.
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;

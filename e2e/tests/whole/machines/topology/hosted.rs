@@ -1,4 +1,6 @@
 //! The flavor `hcp-topology`, with the class `k0smotron-remote-2`.
+//!
+//! Scenario `hcp-topology`: it goes up three minor versions, with an application, a writer and a census.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! What the manual makes of the class `k0smotron-remote-2`: README's cluster, the safeguards and the CI pipeline.
+//!
+//! Scenario `classes`. Steps: `readme`, `kept-ca`, `safeguards`, `pipeline` (with a worker), `delete`. It cannot run
+//! beside `workers`.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,4 +1,6 @@
 //! The flavor `topology`, with the class `k0s-remote-2`.
+//!
+//! Scenario `topology`: it goes up one minor version, with an application, a writer and a census.
 
 use anyhow::{Context, Result, ensure};
 use e2e::k0s::K0s;

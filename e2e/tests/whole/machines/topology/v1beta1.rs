@@ -1,5 +1,7 @@
 //! Classes that users have written for earlier releases: in v1beta1 of Cluster API and of our kinds, in a namespace of
 //! their own, and with versions in their templates.
+//!
+//! Scenario `topology-v1beta1`.
 
 use anyhow::{Result, ensure};
 use api::kinds::Version;

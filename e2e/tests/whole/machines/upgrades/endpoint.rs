@@ -1,4 +1,6 @@
 //! An endpoint that moves only when its host is cleaned, like that of kube-vip as a DaemonSet (I-33).
+//!
+//! Scenario `sticky-endpoint`: a full rollout behind it.
 
 use std::cell::Cell;
 use std::net::Ipv4Addr;

@@ -1,4 +1,6 @@
 //! Workers report the notation of their Machines, and their kubelets start with any k0s (C-89, C-90).
+//!
+//! Scenario `notations`.
 
 use anyhow::{Context, Result, ensure};
 use e2e::demo::{WORKER_ARGS, condition};

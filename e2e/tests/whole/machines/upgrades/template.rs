@@ -1,4 +1,7 @@
 //! The default template, with a full pool. Only the two versions are edited.
+//!
+//! Scenario `template-upgrades`: it goes up three minor versions, with an application, a writer and a census, and with
+//! hosts on which the next k0s would not start.
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;

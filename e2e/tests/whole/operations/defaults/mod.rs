@@ -1,4 +1,8 @@
 //! Hosted clusters that set no safeguard go through what ordinary users do in a year, and keep their data (H-152 to H-169).
+//!
+//! Scenario `defaults-hosted`: each step ends with a census. It needs real k0s, and runs alone. Steps: `stored` (sqlite
+//! on an emptyDir from the last release, which needs a test bed without providers), `rollback` (to that release and
+//! back), `sqlite`, `fill`, `backups`, `mistakes`, `uninstall`, `nodes` (three more nodes, which are replaced).
 
 mod backups;
 mod mistakes;

@@ -1,4 +1,8 @@
 //! Hosted clusters in namespaces with a company's policies (H-174 to H-176).
+//!
+//! Scenario `policies`. It needs real k0s, and runs alone. Steps: `all` (a LimitRange, a quota, a required label,
+//! pinned images, an injected proxy and default-deny at once; etcd and sqlite are upgraded, restored and recovered,
+//! with a census); `limits`, `workers` (Jobs, workers and `persist`); `class`, `leftover`, `rewritten` (unbound PVCs).
 
 mod all_at_once;
 mod other_pods;

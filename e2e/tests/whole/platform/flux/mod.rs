@@ -1,4 +1,7 @@
 //! Flux installs k0smotron and manages clusters, with the manual's Kustomizations.
+//!
+//! Scenario `flux`. It needs a test bed without providers. Steps: `core`, `install`, `charts`, `create`, `worker`,
+//! `reconcile`, `invalid`, `remove`.
 
 mod controllers;
 pub mod helm_release;

@@ -1,4 +1,6 @@
 //! Flux prunes the files of a protected cluster in vain, and the cluster can still be rolled out, restored and moved (H-120).
+//!
+//! Scenario `protected`. It needs real k0s. Steps: `files`, `kustomization`, `rollout`, `restore`, `move`, `lift`.
 
 use std::collections::BTreeMap;
 use std::fs;

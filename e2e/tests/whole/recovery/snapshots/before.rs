@@ -1,5 +1,8 @@
 //! `spec.backup.before` on a lived-in hosted cluster with a worker (H-121 to H-123). The scenario on machines shares the
 //! functions about the store.
+//!
+//! Scenario `before-hosted`: from `K0S_BINARY_PREVIOUS` to `K0S_BINARY`, with a census. Steps: `broken-store`, `undo`,
+//! `deletion`. It ends by deleting its namespace while the store is broken.
 
 use std::time::Instant;
 

@@ -1,4 +1,9 @@
 //! A lived-in hosted cluster keeps every object, however its k0s comes to start on empty folders (K0S-30).
+//!
+//! Scenarios `census-sqlite`, `census-etcd`. They need real k0s. Steps: `restore`, `settings`, `discard`, `restart`,
+//! `hibernation`, `move`, `new`, `forgotten-cni`.
+//!
+//! Scenario `census-sql`: a new cluster on a kept database.
 
 use std::time::Duration;
 

@@ -1,4 +1,8 @@
 //! Control planes in a hosting cluster are backed up and restored (S-12, S-13, H-130).
+//!
+//! Scenario `hosting-backups`: with only the documented role, a worker and a census. It needs real k0s. Steps:
+//! `rights`, `image`, which the later ones need; `restore`, `foreign`, `copy`, `retention`, `outage`, `sqlite`;
+//! `recover`, for a lost quorum.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,7 @@
 //! The volumes are lost, or the whole management cluster.
+//!
+//! Scenario `lost-management`: a hosted cluster returns from its bucket. It removes the test bed, even a kept one, so
+//! it runs alone.
 
 use anyhow::Result;
 use serde_json::json;

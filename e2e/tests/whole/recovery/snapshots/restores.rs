@@ -1,4 +1,7 @@
 //! A cluster from the shipped ClusterClass, a copy of it, and one with sqlite.
+//!
+//! Scenario `restores`. Steps: `refusals`, `class`, `copy` (a copy and a migration beside their original), `sqlite`,
+//! `aftercare`, `new-cas`.
 
 use anyhow::{Result, bail, ensure};
 use e2e::topology::{self, set_variable};

@@ -1,4 +1,7 @@
 //! A cluster from the shipped template with three etcd members, and a worker whose pods must never stop.
+//!
+//! Scenario `snapshots`. Steps: `lost-volumes`, `lost-quorum`, `rollback`, `move-cancelled`, `move` (there and back),
+//! `migration` (the worker follows a restore that keeps the identity), `secrecy`.
 
 use anyhow::{Result, bail, ensure};
 use e2e::pool::{JOIN_PORT, Pool};

@@ -1,4 +1,7 @@
 //! An etcd without a quorum and without backups restarts from its last member (H-124 to H-126).
+//!
+//! Scenario `recover`: with a writer, a worker and a census. It needs real k0s. Steps: `destroyed`; `returning`, where
+//! the survivor has restarted, the command is interrupted, and the former members start again with their data.
 
 use std::time::Duration;
 

@@ -1,4 +1,9 @@
 //! Backups without stored keys, by MinIO's STS (S-14 to S-16). It restarts the manager, so it runs alone.
+//!
+//! Scenario `web-identity`: the STS trusts the management cluster's issuer, and the test waits for a session of 15
+//! minutes to end. Steps: `set-up`, `schedule`, which the later ones need; `restore`, with a census; `interruption`;
+//! `machines`, a sqlite restore on one host; `write`, `read`, from another namespace; `outage`, after `write`;
+//! `expiry`, `deletion`.
 
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
