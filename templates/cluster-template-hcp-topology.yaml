@@ -12,7 +12,7 @@
 # Variables with a default:
 #   CONTROL_PLANE_MACHINE_COUNT  1; number of control plane pods, at most 10
 #   WORKER_MACHINE_COUNT         0
-#   CLUSTER_SIZE                 small; or medium or large, for the requests in docs/sizing.md
+#   CLUSTER_SIZE                 small; or medium or large, for the requests in docs/hosted/sizing.md
 #   POD_CIDR                     ["10.244.0.0/16"]
 #   SERVICE_CIDR                 ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   POOL_NAME                    default

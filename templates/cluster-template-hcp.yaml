@@ -16,7 +16,7 @@
 #   REMOTE_MACHINE_SUDO          false
 #   CONTROL_PLANE_EXTERNAL_ADDRESS  none; a stable DNS name or IP address that leads to the Service. Without it, workers
 #                                   must rejoin when the management node with their node port is replaced
-# Requests, by default those of a small cluster in docs/sizing.md:
+# Requests, by default those of a small cluster in docs/hosted/sizing.md:
 #   CONTROL_PLANE_CPU_REQUEST     100m
 #   CONTROL_PLANE_MEMORY_REQUEST  1Gi
 #   ETCD_CPU_REQUEST              50m

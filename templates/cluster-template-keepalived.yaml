@@ -68,7 +68,7 @@ spec:
     spec:
       pool: "${POOL_NAME:=default}"
       # The Machine of a lost host goes, so that it holds up no rollout. When the host comes back, the manager
-      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/remote-machines.md.
+      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/machines/ssh-hosts.md.
       cleanUpPolicy: BestEffort
 ---
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2

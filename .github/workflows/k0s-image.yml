@@ -1,4 +1,4 @@
-# Publishes images/k0s for each release of k0s that has no such image yet; see docs/shared-binaries.md. A published tag is
+# Publishes images/k0s for each release of k0s that has no such image yet; see docs/hosted/sizing.md#the-recommended-k0s-image. A published tag is
 # never replaced, because nodes would not pull it again. As in release.yml, the jobs that build cannot publish.
 name: k0s-image
 on:

@@ -36,7 +36,7 @@ networkPolicy:
 podSecurityContext: {}
 securityContext: {}
 
-# HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the containers; see docs/helm.md.
+# HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the containers; see docs/install/README.md#proxies.
 proxy:
   # Reach workload clusters through httpsProxy. Without this, the variables apply only to sts.url.
   workloadClusters: false
@@ -81,7 +81,7 @@ webhooks:
   # self: the manager makes its own certificate. files: it uses the Secret k0smotron-webhook-server-cert.
   certs: self
 sts:
-  # For backups without stored keys, such as https://sts.eu-west-1.amazonaws.com; see docs/web-identity.md.
+  # For backups without stored keys, such as https://sts.eu-west-1.amazonaws.com; see docs/operate/backups.md#backups-without-stored-keys.
   url: ""
   # Empty means sts.amazonaws.com.
   audience: ""

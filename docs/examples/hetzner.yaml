@@ -56,7 +56,7 @@ metadata:
 spec:
   replicas: 3
   version: v1.36.3+k0s
-  # For up to 10 Nodes; see docs/sizing.md.
+  # For up to 10 Nodes; see docs/hosted/sizing.md.
   resources:
     requests: {cpu: 100m, memory: 1Gi}
   storage:

@@ -61,7 +61,7 @@ metadata:
 spec:
   template:
     spec:
-      # For up to 10 Nodes; see docs/sizing.md.
+      # For up to 10 Nodes; see docs/hosted/sizing.md.
       resources:
         requests: {cpu: 100m, memory: 1Gi}
       storage:

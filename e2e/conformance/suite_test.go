@@ -1,7 +1,7 @@
 //go:build e2e
 
 // Package conformance runs the e2e specs of Cluster API against k0smotron and the Docker provider. It needs the
-// management cluster that `hack/test conformance` starts; see docs/conformance.md.
+// management cluster that `hack/test conformance` starts; see docs/compatibility.md.
 package conformance
 
 import (

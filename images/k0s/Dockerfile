@@ -1,5 +1,5 @@
 # The recommended k0s image: its controllers share their binaries with the others on a node, and can run as any user.
-# See docs/shared-binaries.md.
+# See docs/hosted/sizing.md#the-recommended-k0s-image.
 #   docker build --build-arg K0S_IMAGE=quay.io/k0sproject/k0s:v1.36.3-k0s.0 --build-arg BUILDER=docker.io/library/rust:1.100.1-bookworm \
 #     --tag REPOSITORY:v1.36.3-k0s.0 images/k0s
 # It only adds files. The entrypoint, the users and k0s itself remain those of the official image.

@@ -1,4 +1,4 @@
-# The plugin with kubectl and a shell, for CI jobs and for the keeper of a pool; see docs/install.md#the-plugin.
+# The plugin with kubectl and a shell, for CI jobs and for the keeper of a pool; see docs/install/README.md#the-plugin.
 # The context has a statically linked kubectl-k0smotron and its licences. Nothing runs in the build, so any machine can
 # build it for any platform.
 FROM registry.k8s.io/kubectl:v1.36.3 AS kubectl

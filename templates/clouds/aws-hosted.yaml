@@ -1,5 +1,5 @@
 # The ClusterClass k0smotron-aws, and a cluster from it: its control plane runs in pods of the management cluster, behind a
-# Service of type LoadBalancer, and its workers on EC2 in a new VPC. It needs CLUSTER_TOPOLOGY. docs/aws.md is the guide.
+# Service of type LoadBalancer, and its workers on EC2 in a new VPC. It needs CLUSTER_TOPOLOGY. docs/providers/aws.md is the guide.
 #
 #   clusterctl generate cluster my-cluster --from aws-hosted.yaml \
 #     --kubernetes-version v1.36.3 --control-plane-machine-count 3 --worker-machine-count 3
@@ -23,7 +23,7 @@
 #   POD_CIDR                        ["10.244.0.0/16"]
 #   SERVICE_CIDR                    ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   CONTROL_PLANE_EXTERNAL_ADDRESS  none; a DNS name for the Service, in case its address changes
-#   CONTROL_PLANE_CPU_REQUEST       100m; the requests are those of a small cluster in docs/sizing.md
+#   CONTROL_PLANE_CPU_REQUEST       100m; the requests are those of a small cluster in docs/hosted/sizing.md
 #   CONTROL_PLANE_MEMORY_REQUEST    1Gi
 #   ETCD_CPU_REQUEST                50m
 #   ETCD_MEMORY_REQUEST             128Mi

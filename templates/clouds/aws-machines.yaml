@@ -1,5 +1,5 @@
 # A cluster on EC2 in a new VPC, with controllers in three availability zones behind a network load balancer. No instance
-# has a public address. docs/aws.md is the guide.
+# has a public address. docs/providers/aws.md is the guide.
 #
 #   clusterctl generate cluster my-cluster --from aws-machines.yaml \
 #     --kubernetes-version v1.36.3 --control-plane-machine-count 3 --worker-machine-count 3

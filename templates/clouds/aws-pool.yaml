@@ -1,5 +1,5 @@
 # An Auto Scaling group of workers in all zones of a cluster from aws-machines.yaml. Give it that cluster's name and
-# version. The AWS provider needs EXP_MACHINE_POOL and EXP_MACHINE_POOL_MACHINES. docs/aws.md is the guide.
+# version. The AWS provider needs EXP_MACHINE_POOL and EXP_MACHINE_POOL_MACHINES. docs/providers/aws.md is the guide.
 #
 #   clusterctl generate cluster my-cluster --from aws-pool.yaml --kubernetes-version v1.36.3 --worker-machine-count 3
 #

@@ -1,5 +1,5 @@
 # A cluster whose control plane runs in pods of the management cluster, behind a Service of type LoadBalancer, with
-# workers on vSphere. docs/vsphere.md is the guide.
+# workers on vSphere. docs/providers/vsphere.md is the guide.
 #
 #   clusterctl generate cluster my-cluster --from vsphere-hosted.yaml \
 #     --kubernetes-version v1.36.3 --control-plane-machine-count 3 --worker-machine-count 3
@@ -30,7 +30,7 @@
 #   POD_CIDR                        ["10.244.0.0/16"]
 #   SERVICE_CIDR                    ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   CONTROL_PLANE_EXTERNAL_ADDRESS  none; a DNS name for the Service, in case its address changes
-#   CONTROL_PLANE_CPU_REQUEST       100m; the requests are those of a small cluster in docs/sizing.md
+#   CONTROL_PLANE_CPU_REQUEST       100m; the requests are those of a small cluster in docs/hosted/sizing.md
 #   CONTROL_PLANE_MEMORY_REQUEST    1Gi
 #   ETCD_CPU_REQUEST                50m
 #   ETCD_MEMORY_REQUEST             128Mi

@@ -1,5 +1,5 @@
 # A cluster on vSphere whose controllers are spread over the zones of vsphere-zones.yaml, which you apply first. They share
-# a virtual address, so their network must span the zones and pass VRRP multicast. docs/vsphere.md is the guide.
+# a virtual address, so their network must span the zones and pass VRRP multicast. docs/providers/vsphere.md is the guide.
 #
 #   clusterctl generate cluster my-cluster --from vsphere-machines.yaml \
 #     --kubernetes-version v1.36.3 --control-plane-machine-count 3 --worker-machine-count 3

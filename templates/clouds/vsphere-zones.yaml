@@ -1,5 +1,5 @@
 # Three zones for vsphere-machines.yaml, each a compute cluster of one datacenter. They have no namespace, and serve all
-# clusters on their vCenter. The tags must be attached already. docs/vsphere.md is the guide.
+# clusters on their vCenter. The tags must be attached already. docs/providers/vsphere.md is the guide.
 #
 #   clusterctl generate yaml --from vsphere-zones.yaml
 #

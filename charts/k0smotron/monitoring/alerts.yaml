@@ -1,4 +1,4 @@
-# Prometheus rules for k0smotron. Each alert has a section in docs/runbook.md.
+# Prometheus rules for k0smotron. Each alert has a section in docs/recover/alerts.md.
 # Only the leader reports on clusters, so `max by` keeps an alert running when another manager takes over.
 # Other operators have the controller-runtime metrics too; k0smotron_build_info tells ours apart.
 groups:
@@ -26,7 +26,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: A k0smotron provider has no working manager, so its clusters are not repaired or changed.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronnoleader
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronnoleader
 
   - alert: K0smotronReconcileErrors
     # A failing object is retried every five minutes, so a shorter range would have gaps.
@@ -38,7 +38,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: More than 10% of the {{ $labels.controller }} controller's reconciles fail.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronreconcileerrors
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronreconcileerrors
 
   - alert: K0smotronWebhookFailing
     expr: |
@@ -49,7 +49,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The API server cannot use the webhooks of {{ $labels.job }}.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronwebhookfailing
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronwebhookfailing
 
   - alert: K0smotronControlPlaneUnavailable
     expr: |
@@ -60,7 +60,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: The API of {{ $labels.namespace }}/{{ $labels.cluster }} is unavailable.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncontrolplaneunavailable
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotroncontrolplaneunavailable
 
   - alert: K0smotronComponentUnhealthy
     expr: |
@@ -70,7 +70,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: The scheduler, controller manager, konnectivity, CoreDNS or kube-proxy of {{ $labels.namespace }}/{{ $labels.cluster }} does not work.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncomponentunhealthy
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotroncomponentunhealthy
 
   - alert: K0smotronConfigWithoutEffect
     expr: |
@@ -80,7 +80,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A change to the k0s configuration of {{ $labels.namespace }}/{{ $labels.cluster }} was taken back or is ignored.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronconfigwithouteffect
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronconfigwithouteffect
 
   - alert: K0smotronEndpointLost
     expr: |
@@ -90,7 +90,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: The published address of {{ $labels.namespace }}/{{ $labels.cluster }} no longer leads to its API.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronendpointlost
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronendpointlost
 
   - alert: K0smotronRolloutStuck
     expr: |
@@ -103,7 +103,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The control plane of {{ $labels.namespace }}/{{ $labels.cluster }} has not reached its spec for an hour.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronrolloutstuck
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronrolloutstuck
 
   - alert: K0smotronEtcdQuorumAtRisk
     expr: |
@@ -116,7 +116,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: The etcd of {{ $labels.namespace }}/{{ $labels.cluster }} cannot lose another member.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronetcdquorumatrisk
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronetcdquorumatrisk
 
   - alert: K0smotronVolumesDeleted
     expr: |
@@ -126,7 +126,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: PVCs of {{ $labels.namespace }}/{{ $labels.cluster }} have been deleted, and their data ends with their pods.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronvolumesdeleted
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronvolumesdeleted
 
   - alert: K0smotronNotResilient
     expr: |
@@ -136,7 +136,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The control plane of {{ $labels.namespace }}/{{ $labels.cluster }} depends on one node or zone.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronnotresilient
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronnotresilient
 
   - alert: K0smotronUnknownFeature
     # The second part is for single workers, hosts and Snapshots, and for control planes that the manager cannot read.
@@ -147,7 +147,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: After a rollback, k0smotron leaves {{ with $labels.cluster }}{{ $labels.namespace }}/{{ . }}{{ else }}objects{{ end }} alone, so nothing is repaired or backed up.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronunknownfeature
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronunknownfeature
 
   - alert: K0smotronPausedTooLong
     expr: |
@@ -157,7 +157,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The cluster {{ $labels.namespace }}/{{ $labels.cluster }} has been paused for an hour, so it is not repaired and most alerts are muted.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronpausedtoolong
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronpausedtoolong
 
   - alert: K0smotronDatabaseAlmostFull
     expr: max by (namespace, cluster) (k0smotron_database_size_bytes / k0smotron_database_limit_bytes) > 0.7
@@ -165,7 +165,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The database of {{ $labels.namespace }}/{{ $labels.cluster }} has used over 70% of its space.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotrondatabasealmostfull
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotrondatabasealmostfull
 
   - alert: K0smotronCertificatesNotRenewed
     expr: |
@@ -175,7 +175,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The controllers of {{ $labels.namespace }}/{{ $labels.cluster }} must be restarted or replaced before their certificates expire.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncertificatesnotrenewed
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotroncertificatesnotrenewed
 
   - alert: K0smotronCertificateExpiring
     expr: |
@@ -185,7 +185,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A certificate of {{ $labels.namespace }}/{{ $labels.cluster }} expires within 14 days.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncertificateexpiring
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotroncertificateexpiring
 
   - alert: K0smotronBackupStale
     expr: |
@@ -196,7 +196,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A scheduled snapshot of {{ $labels.namespace }}/{{ $labels.cluster }} is more than an hour overdue.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronbackupstale
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronbackupstale
 
   - alert: K0smotronHostDirty
     expr: max by (namespace, pool) (k0smotron_pool_hosts{state="NotClean"}) > 0
@@ -204,4 +204,4 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Pool {{ $labels.namespace }}/{{ $labels.pool }} has hosts that were not cleaned.
-      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronhostdirty
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/recover/alerts.md#k0smotronhostdirty

@@ -123,7 +123,8 @@ fn reasons() -> Vec<(String, String)> {
             let head = "| reason | meaning | what happens next | what you can do |\n|---|---|---|---|";
             writeln!(text, "\n## {type_}\n\n{tells}\n\n{head}").unwrap();
             for it in reasons {
-                writeln!(text, "| `{}` | {} | {} | {} |", it.name, it.meaning, it.next, it.remedy).unwrap();
+                let cells = [it.meaning, it.next, it.remedy].map(|cell| cell.replace('|', "\\|"));
+                writeln!(text, "| `{}` | {} |", it.name, cells.join(" | ")).unwrap();
             }
         }
         pages.push((format!("conditions/{file}"), text));

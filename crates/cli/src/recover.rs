@@ -127,7 +127,7 @@ fn offer(cluster: &Value) -> Result<Option<RecoveryOffer>> {
     );
     ensure!(
         !reason.is_empty(),
-        "the cluster has no etcd of its own; see docs/lost.md for how to get its data back"
+        "the cluster has no etcd of its own; see docs/recover/README.md for how to get its data back"
     );
     let is_unknown =
         [etcd_healthy::INSPECTING, etcd_healthy::MEMBERSHIP_UNKNOWN].iter().any(|it| it.name == reason);

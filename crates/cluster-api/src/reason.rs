@@ -101,7 +101,7 @@ pub const UNKNOWN_FEATURE: Reason = Reason::new(
     "The object or its cluster uses a feature that this version of k0smotron does not know.",
     "The controller changes, repairs and backs up nothing, and a deletion waits.",
     "Upgrade k0smotron again. To stay on this version, read \"Features that the older manager lacks\" in \
-     docs/upgrade.md, and then run the command in the message.",
+     docs/install/upgrade.md, and then run the command in the message.",
 );
 
 /// Of the condition `Paused`: the object has lost a field without an edit.
@@ -110,7 +110,7 @@ pub const FEATURE_PRUNED: Reason = Reason::new(
     "A rollback to CRDs that lack a field has removed that field from the spec.",
     "The controller leaves the object alone until the field is restored, and a deletion waits.",
     "Install the newer CRDs and apply the manifest again. To do without the field, read \"Features that the \
-     older manager lacks\" in docs/upgrade.md, and then run the command in the message.",
+     older manager lacks\" in docs/install/upgrade.md, and then run the command in the message.",
 );
 
 /// Something that a plan contains has failed.
@@ -153,6 +153,6 @@ pub const RECONCILE_FAILED: Reason = Reason::new(
     "ReconcileFailed",
     "The controller could not finish its work on the object; the message tells the cause.",
     "It tries again, first after a second and then less often, up to every five minutes.",
-    "If this lasts, fix the error that the event quotes. \"Reading the logs\" in docs/troubleshooting.md \
+    "If this lasts, fix the error that the event quotes. \"Reading the logs\" in docs/recover/troubleshooting.md \
      shows how to get the manager's log.",
 );

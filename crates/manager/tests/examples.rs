@@ -112,7 +112,7 @@ fn the_charts_and_the_manual_name_the_minimum_that_is_tested() -> Result<()> {
         let chart = yaml::read(&in_repository(&format!("charts/{chart}/Chart.yaml")))?;
         assert_eq!(chart[0]["kubeVersion"], format!(">={minor}.0-0"));
     }
-    let page = fs::read_to_string(in_repository("docs/install.md"))?;
+    let page = fs::read_to_string(in_repository("docs/install/README.md"))?;
     assert!(page.contains(&format!("Kubernetes {minor} or newer")));
     Ok(())
 }

@@ -34,16 +34,61 @@ fn the_summary_and_llms_txt_list_every_page() -> Result<()> {
     manual::ensure_current("docs/llms.txt", &sections)
 }
 
+fn anchor(heading: &str) -> String {
+    heading.to_lowercase().replace(|it: char| !it.is_alphanumeric() && !"-_ ".contains(it), "").replace(' ', "-")
+}
+
+/// The paths into the manual in a text, each with the anchor that follows it or the heading that is quoted before it.
+fn paths_into_manual(text: &str) -> Vec<(String, Option<String>)> {
+    let is_filler = |word: &&str| !matches!(*word, "\\" | "#" | "//" | "///" | "//!");
+    let text = text.split_whitespace().filter(is_filler).collect::<Vec<_>>().join(" ").replace("\\\"", "\"");
+    let end_of_word = |it: char| !it.is_alphanumeric() && !"-_/".contains(it);
+    let path_at = |(at, _): (usize, &str)| {
+        let (before, rest) = text.split_at(at);
+        let (stem, rest) = rest.split_at(rest.find(end_of_word)?);
+        let rest = rest.strip_prefix(".md")?;
+        // The manuals of other projects.
+        if before.rsplit(' ').next()?.contains("://") && !before.ends_with("k0smotron/blob/main/") {
+            return None;
+        }
+        let named = rest.strip_prefix('#').and_then(|it| it.split(end_of_word).next()).map(str::to_owned);
+        let quoted = before.strip_suffix("\" in ").and_then(|it| it.rsplit('"').next()).map(anchor);
+        Some((format!("{stem}.md"), named.or(quoted)))
+    };
+    text.match_indices("docs/").filter_map(path_at).collect()
+}
+
+#[test]
+fn paths_in_messages_alerts_scripts_and_templates_lead_to_pages_and_headings_that_exist() -> Result<()> {
+    let (mut broken, mut found) = (Vec::new(), 0);
+    let folders = [".github", "bench", "charts", "crates", "dev", "e2e", "hack", "images", "install", "templates"];
+    let mut paths = Vec::from(folders.map(manual::file));
+    while let Some(path) = paths.pop() {
+        // What is stored from releases never changes, and the CRDs have copies of comments.
+        if ["released", "buckets", "definitions", "target"].iter().any(|it| path.ends_with(it)) {
+            continue;
+        }
+        if path.is_dir() {
+            paths.extend(fs::read_dir(path)?.map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let text = fs::read_to_string(&path).ok().filter(|it| it.contains("docs/") && it.contains(".md"));
+        for (page, heading) in paths_into_manual(&text.unwrap_or_default()) {
+            found += 1;
+            let has_heading = |it: Page| heading.as_ref().is_none_or(|one| it.headings.iter().any(|it| anchor(it) == *one));
+            if !Page::read(&page).is_ok_and(has_heading) {
+                broken.push(format!("{}: {page} {heading:?}", path.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty() && found > 100, "{found} paths, of which these lead nowhere: {broken:#?}");
+    Ok(())
+}
+
 #[test]
 fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
     let in_repository = ["blob", "tree"].map(|view| format!("{}/{view}/", release::REPOSITORY));
     let top = manual::file("").canonicalize()?;
-    let anchor = |heading: &String| {
-        heading
-            .to_lowercase()
-            .replace(|it: char| !it.is_alphanumeric() && !"-_ ".contains(it), "")
-            .replace(' ', "-")
-    };
     let mut broken = Vec::new();
     let others = [
         "e2e/README.md",
@@ -51,6 +96,8 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
         "bench/README.md",
         "bench/results.md",
         "hack/README.md",
+        "dev/permits.md",
+        "dev/rules.md",
     ]
     .map(|it| Page::read(it).unwrap());
     for page in Page::all()?.into_iter().chain(others) {
@@ -95,7 +142,7 @@ fn the_page_of_ignition_errors_is_current() -> Result<()> {
     let refusals = fs::read_to_string(manual::file("crates/bootstrap-data/tests/snapshots").join(name))?;
     let mut page = format!(
         "{}\n\n# Ignition errors\n\nAn example of each mistake that is refused in \
-         [`additionalConfig`](../ignition.md#additionalconfig).\n\n| key | message |\n|---|---|\n",
+         [`additionalConfig`](../machines/bootstrap.md#additionalconfig).\n\n| key | message |\n|---|---|\n",
         manual::GENERATED
     );
     let messages = refusals.lines().filter_map(|line| line.strip_prefix("  ")?.split_once(": "));

@@ -8,7 +8,7 @@ use tools::Tool;
 use crate::user::{CLUSTER_API, User};
 
 const ALL: [&str; 3] = ["bootstrap", "control-plane", "infrastructure"];
-const INSTALL: &str = "docs/release-files.md";
+const INSTALL: &str = "docs/install/release-files.md";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<()> {
@@ -69,9 +69,9 @@ fn a_new_user_gets_a_cluster(user: &User, name: &str, digest: &str) -> Result<()
     let printed = user.runs("kubectl k0smotron up -- make e2e")?;
     ensure!(printed.contains("namespace/tested created"), "{printed}");
     for heading in ["Create a cluster", "Use it", "Look at it", "Delete it"] {
-        user.follows("docs/tutorials/first-cluster.md", heading)?;
+        user.follows("docs/start/quickstart.md", heading)?;
     }
-    let ci = "docs/tutorials/ci-jobs.md";
+    let ci = "docs/start/ci-jobs.md";
     user.follows(ci, "An account for the jobs")?;
     user.follows(ci, "The job")?;
     remove(user, "install-standalone.yaml")

@@ -17,7 +17,7 @@ use crate::support::manual::{blocks, ensure_printed, shell};
 use crate::support::{TIMEOUT, TestRun, WITHOUT_NODES, hosted_ready};
 
 const STEPS: &str = "create,lose,restore,undo,bucket,new-cas,delete";
-const PRODUCTION: &str = "docs/production.md";
+const PRODUCTION: &str = "docs/start/production.md";
 /// The API server sees a moment later that the protection is lifted.
 const DELETE_NAMESPACE: &str = "kubectl label kmc,secrets --all k0smotron.io/deletion-protection-
 until kubectl delete namespace drill --ignore-not-found --dry-run=server; do sleep 1; done
@@ -39,7 +39,7 @@ pub async fn run(shared: &TestRun) -> Result<()> {
         "undo" => reader.undoes_a_restore_over_deleted_volumes().await,
         "bucket" => reader.restores_from_the_bucket().await,
         "new-cas" => {
-            reader.follows("docs/certificates.md", "New CAs").await?;
+            reader.follows("docs/operate/keys.md", "New CAs").await?;
             reader.types("kubectl k0smotron kubeconfig shop >known.kubeconfig").await?;
             reader.finds_the_cluster_whole().await
         }
@@ -59,7 +59,7 @@ impl Reader<'_> {
     async fn creates_the_cluster(&self) -> Result<()> {
         self.types(&format!("{DELETE_NAMESPACE}; kubectl create namespace drill; rm -f identity.txt"))
             .await?;
-        self.types(&blocks("docs/backup.md", "Setup", "sh run")?).await?;
+        self.types(&blocks("docs/operate/backups.md", "Setup", "sh run")?).await?;
         let mut cluster: Value = serde_saphyr::from_str(&blocks(PRODUCTION, "Create it", "yaml")?)?;
         // A fixed address takes the place of the DNS record.
         let address = LOAD_BALANCER_SUBNET.replace("0/24", "200");
@@ -112,7 +112,7 @@ kubectl k0smotron connect shop -- kubectl get configmap unsaved",
         let manifest = files.iter().find(|it| it.contains("/shop/drill-") && it.ends_with("yaml"));
         let manifest = manifest.with_context(|| format!("the drill's Snapshot is not among {files:?}"))?;
         fs::write(self.home.join("snapshot.yaml"), self.store.get(BUCKET, manifest)?)?;
-        self.follows("docs/restore.md", "From the bucket alone").await?;
+        self.follows("docs/recover/restore.md", "From the bucket alone").await?;
         self.finds_the_cluster_whole().await
     }
 

@@ -40,7 +40,7 @@ pub async fn v1beta1_is_served_as_soon_as_it_is_ready(cluster: &Cluster, progres
     cluster.kubectl(&["delete", "--ignore-not-found", "--filename", &file, "--timeout=5m"]).map(drop)
 }
 
-/// Follows the steps in docs/install.md.
+/// Follows the steps in docs/install/README.md.
 async fn it_changes_to_a_certificate_of_cert_manager(cluster: &Cluster) -> Result<()> {
     const SECRET: &str = "k0smotron-webhook-server-cert";
     const CRD: &str = "crd/jointokenrequests.k0smotron.io";

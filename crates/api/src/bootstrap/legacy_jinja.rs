@@ -39,7 +39,7 @@ pub fn blocker(
     })?;
     Some(format!(
         "{field} has a Jinja tag, and the rules that the Cluster's annotation {ANNOTATION} asks for no longer exist; adapt \
-         the text as \"Jinja\" in docs/bootstrap-data.md describes, and then remove the annotation"
+         the text as \"Jinja\" in docs/machines/bootstrap.md describes, and then remove the annotation"
     ))
 }
 

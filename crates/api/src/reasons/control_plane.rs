@@ -110,7 +110,7 @@ reasons! {
             meaning: "Some pods do not run as the spec asks for; the message tells how many, or why the \
                       rollout has stopped.",
             next: "One pod restarts at a time, unless the rollout has stopped.",
-            remedy: "If the rollout has stopped, follow \"A rollout is stuck\" in docs/troubleshooting.md.",
+            remedy: "If the rollout has stopped, follow \"A rollout is stuck\" in docs/recover/troubleshooting.md.",
         }
         NOT_ROLLING_OUT "NotRollingOut" {
             meaning: "No pod has to restart.",

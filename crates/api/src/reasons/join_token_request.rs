@@ -111,7 +111,7 @@ reasons! {
             meaning: "A controller token names the port of the k0s join API, which the Service does not expose.",
             next: "The port stays closed.",
             remedy: "Forward that port to the control plane pods, only for the hosts that join. See \
-                     \"Reaching the join API\" in docs/controller-tokens.md.",
+                     \"Reaching the join API\" in docs/hosted/README.md.",
         }
         TOKEN_EXPIRED "TokenExpired" {
             meaning: "The token has expired.",

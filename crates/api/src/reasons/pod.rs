@@ -51,14 +51,14 @@ reasons! {
             meaning: "The node has stopped reporting on the pod.",
             next: "A pod without data moves to another node. A pod that holds data waits for its node.",
             remedy: "Bring the node back. If it is lost, power it off and delete the Node. Read \"A node is \
-                     down\" in docs/management-nodes.md first, because that can erase data.",
+                     down\" in docs/hosted/availability.md first, because that can erase data.",
             rank: Failure,
         }
         NOT_CREATED "NotCreated" {
             meaning: "The API server refuses to create the pod.",
             next: "Kubernetes tries again, less and less often.",
             remedy: "Allow the pod in the namespace's quota, Pod Security level or admission policy. See \
-                     docs/policies.md.",
+                     docs/hosted/restricted.md#a-namespace-with-policies.",
         }
     }
 

@@ -33,7 +33,7 @@ reasons! {
             next: "The Cluster's address is used.",
             remedy: "Give the Cluster and the RemoteCluster the same spec.controlPlaneEndpoint. To change \
                      the address of a running cluster, follow \"Moving to another endpoint\" in \
-                     docs/endpoint.md.",
+                     docs/machines/networking.md.",
         }
         ENDPOINT_MISSING "EndpointMissing" {
             meaning: "The control plane's address is not set, and k0smotron cannot choose one.",

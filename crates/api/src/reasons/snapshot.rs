@@ -41,13 +41,13 @@ reasons! {
             meaning: "The storage of this control plane cannot be backed up.",
             next: "No snapshot is taken.",
             remedy: "Keep sqlite on a PVC, or back up the database by other means. \"What can be backed up\" in \
-                     docs/backup.md names one for each kind of storage.",
+                     docs/operate/backups.md names one for each kind of storage.",
         }
         NO_KUBELET "NoKubelet" {
             meaning: "The controllers have no kubelet, so no Job can read their database.",
             next: "No snapshot is taken.",
             remedy: "Add --enable-worker to spec.k0sConfigSpec.args, or open etcd's client port as \
-                     \"Controllers without a kubelet\" in docs/backup.md describes.",
+                     \"Controllers without a kubelet\" in docs/operate/backups.md describes.",
         }
         DATABASE_UNAVAILABLE "DatabaseUnavailable" {
             meaning: "The cluster is hibernated or being restored, or its database did not start in time.",
@@ -58,21 +58,21 @@ reasons! {
             meaning: "A Secret that backups need is missing or malformed: the bucket's credentials, the \
                       backup key, a CA or the encryption keys.",
             next: "No Snapshot succeeds until that is corrected, and one that has failed is not tried again.",
-            remedy: "Restore or correct that Secret, as \"Setup\" in docs/backup.md describes. If there is \
+            remedy: "Restore or correct that Secret, as \"Setup\" in docs/operate/backups.md describes. If there is \
                      no schedule, then run `kubectl k0smotron backup`.",
         }
         ROLE_UNAVAILABLE "RoleUnavailable" {
             meaning: "The bucket's Secret names a role, and the security token service (STS) gives the \
                       manager no credentials for it.",
             next: "The manager tries the role again. A Snapshot that has failed stays so; a schedule creates another one.",
-            remedy: "Check the role and its trust policy against docs/web-identity.md. If a Snapshot has \
+            remedy: "Check the role and its trust policy against docs/operate/backups.md#backups-without-stored-keys. If a Snapshot has \
                      failed and there is no schedule, then run `kubectl k0smotron backup`.",
         }
         JOB_FAILED "JobFailed" {
             meaning: "The database could not be copied, uploaded or read back.",
             next: "This Snapshot is not tried again; a schedule creates another one.",
             remedy: "Remove the cause of the Job's failure, and then run `kubectl k0smotron backup`. For errors \
-                     from the bucket, see docs/stores.md.",
+                     from the bucket, see docs/operate/backups.md#stores.",
         }
     }
 
@@ -100,7 +100,7 @@ reasons! {
                       it needs is gone.",
             next: "With a schedule, a new Snapshot is taken at once.",
             remedy: "Restore the missing key or Secret. If you have no copy, see \"The backup key is lost\" \
-                     in docs/lost.md.",
+                     in docs/recover/README.md.",
         }
         OVERDUE "Overdue" {
             meaning: "A scheduled Snapshot is more than an hour late.",
@@ -121,7 +121,7 @@ reasons! {
             meaning: "Retention could not delete the files of this Snapshot.",
             next: "The controller tries again after the next successful Snapshot.",
             remedy: "Check that the bucket is reachable and that its credentials may delete objects. See \
-                     \"Permissions\" in docs/stores.md.",
+                     \"Permissions\" in docs/operate/backups.md.",
         }
     }
 }

@@ -209,7 +209,7 @@ reasons! {
             meaning: "The bootstrap data exceeds 16 KiB, and the AWS provider passes it to EC2 as it is.",
             next: "EC2 refuses the instance or the launch template.",
             remedy: "For a Machine with cloud-config, set uncompressedUserData to false in the \
-                     AWSMachineTemplate. For other cases, see \"Size\" in docs/bootstrap-data.md.",
+                     AWSMachineTemplate. For other cases, see \"Size\" in docs/machines/bootstrap.md.",
         }
         NODE_ADDRESS_MISSING "NodeAddressMissing" {
             meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",

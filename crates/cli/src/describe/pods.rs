@@ -14,7 +14,7 @@ use crate::object::{condition, containers, is_deleting, is_true, items, own_cont
 
 const NO_VOLUME: &str = "Correct the storage class or the size in the spec, or create the StorageClass or repair its provisioner.";
 const IGNORES_FS_GROUP: &str = "The volume ignores fsGroup. Set fsType in its StorageClass or fsGroupPolicy in its CSIDriver, \
-     or add the init container from docs/policies.md.";
+     or add the init container from docs/hosted/restricted.md#a-namespace-with-policies.";
 /// A probe that has failed for less time than this is a part of a start, or of a restart of etcd.
 const USUAL_START: SignedDuration = SignedDuration::from_mins(3);
 const USUAL_GAP: SignedDuration = SignedDuration::from_mins(1);

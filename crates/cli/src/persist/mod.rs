@@ -145,7 +145,7 @@ async fn set_of(management: &Management, cluster: &Value) -> Result<Value> {
     let layout = set["metadata"]["annotations"][takeover::hosted::LAYOUT].as_str();
     ensure!(
         layout.is_some_and(|it| it != takeover::hosted::KEPT),
-        "the pod is still that of the Go implementation; see \"Conversion\" in docs/take-over-hosted.md"
+        "the pod is still that of the Go implementation; see \"Conversion\" in docs/install/from-go.md"
     );
     Ok(set)
 }

@@ -8,7 +8,7 @@ use super::permits::{BLOCKERS, Disruption, Permit, StatefulSetRole, Urgency, blo
 use crate::action::Action;
 use crate::tests::settled;
 
-const PAGE: &str = "docs/architecture.md";
+const PAGE: &str = "dev/permits.md";
 const HEADER: &str = "| Disruption | Blocked by |\n|---|---|\n";
 
 fn disruptions() -> Vec<Disruption> {

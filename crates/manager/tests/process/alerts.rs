@@ -158,7 +158,7 @@ fn each_alert_has_a_test_and_a_runbook_section() -> Result<()> {
         Ok(text.lines().filter_map(|line| line.strip_prefix(before)).map(str::to_owned).collect())
     };
     let alerts = named(RULES, "  - alert: K0smotron")?;
-    assert_eq!(alerts, named("docs/runbook.md", "## K0smotron")?);
+    assert_eq!(alerts, named("docs/recover/alerts.md", "## K0smotron")?);
     assert_eq!(alerts, cases().iter().map(|it| it.0.to_owned()).filter(|it| !it.is_empty()).collect());
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! What the manager and its snapshot Jobs agree on: keys, places in a bucket, tasks and reports.
 //!
-//! Whatever a release has stored stays readable (docs/snapshot-format.md), and no `Debug` output or [`Failure`] holds a key
+//! Whatever a release has stored stays readable (docs/reference/snapshot-format.md), and no `Debug` output or [`Failure`] holds a key
 //! or a signed URL. This crate knows nothing of Kubernetes, opens no connection and reads no clock.
 
 mod extension;

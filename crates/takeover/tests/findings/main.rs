@@ -52,7 +52,7 @@ fn t31_each_finding_has_an_example_and_is_in_the_manual() {
     for code in Code::ALL {
         assert!(forward::EXAMPLES.iter().chain(back::EXAMPLES).any(|it| it.0 == *code), "{code:?}");
         let row = format!("| `{code:?}` | {:?} |", code.severity());
-        assert!(include_str!("../../../../docs/preflight.md").contains(&row), "{row}");
+        assert!(include_str!("../../../../docs/reference/preflight.md").contains(&row), "{row}");
     }
 }
 

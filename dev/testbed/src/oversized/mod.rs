@@ -1,4 +1,4 @@
-//! Inputs beyond the limits in `docs/limits.md`, for the tests and the benchmark of P-48.
+//! Inputs beyond the limits in `docs/reference/limits.md`, for the tests and the benchmark of P-48.
 
 mod archives;
 mod host;

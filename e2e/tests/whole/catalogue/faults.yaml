@@ -1,4 +1,4 @@
-# The faults of docs/troubleshooting.md. table.rs explains the fields, and user.sh has the functions.
+# The faults of docs/recover/troubleshooting.md. table.rs explains the fields, and user.sh has the functions.
 # After each remedy, the test runs `works`.
 - cluster: shop
   track: 1

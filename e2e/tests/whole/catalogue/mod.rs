@@ -29,7 +29,7 @@ use table::{Fault, Group};
 pub const NAME: &str = "catalogue";
 pub const WITH_GO: &str = "catalogue-go";
 
-const MANUAL: &str = "../docs/troubleshooting.md";
+const MANUAL: &str = "../docs/recover/troubleshooting.md";
 /// The time from a fault until it is reported.
 const TO_REPORT: Duration = Duration::from_mins(2);
 /// The time from a fault until the cluster works without a repair, where it should.

@@ -85,7 +85,7 @@ impl InCloud<'_> {
     }
 
     fn guide(&self) -> String {
-        format!("docs/{}.md", self.cloud.name())
+        format!("docs/providers/{}.md", self.cloud.name())
     }
 
     /// The commands under a heading, without those at their end that change the workers.

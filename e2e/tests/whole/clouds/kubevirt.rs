@@ -31,7 +31,7 @@ fn crd((group, version, kind, plural): Kind) -> Value {
 impl InCloud<'_> {
     pub(super) async fn install_kubevirt(&self) -> Result<()> {
         testbed::control_plane::apply_crds(&self.run.client, &[VM, INSTANCE, DATA_VOLUME].map(crd)).await?;
-        let commands = manual::blocks("docs/providers.md", "Infrastructure providers", "sh")?;
+        let commands = manual::blocks("docs/providers/README.md", "Infrastructure providers", "sh")?;
         self.shell(
             commands
                 .lines()

@@ -14,7 +14,7 @@ use tools::Tool;
 use super::ask;
 use crate::support::{TestRun, manual};
 
-const GUIDE: &str = "docs/migrate-from-go.md";
+const GUIDE: &str = "docs/install/from-go.md";
 /// The default configuration of clusterctl. It replaces the built-in address of Go's releases.
 const GO_CONFIG: &str = ".cluster-api/clusterctl.yaml";
 const PROVIDER: &str = "k0sproject-k0smotron";

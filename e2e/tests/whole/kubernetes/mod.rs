@@ -39,7 +39,7 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
         "ingress" => behind_an_ingress(run).await,
         "application" => application::answers_while_its_cluster_changes(run).await,
         "lan" => lan::two_hosts_with_both_families_keep_their_router(run).await,
-        _ => bail!("there is no scenario {name}; see docs/conformance.md"),
+        _ => bail!("there is no scenario {name}; see docs/compatibility.md"),
     }
 }
 

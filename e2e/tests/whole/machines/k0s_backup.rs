@@ -14,7 +14,7 @@ use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, TestRun, manual};
 const FILE: &str = "k0s-backup.tar.gz";
 
 fn commands(heading: &str) -> Result<String> {
-    Ok(format!("set -e\n{}", manual::blocks("docs/restore-machines.md", heading, "sh run")?))
+    Ok(format!("set -e\n{}", manual::blocks("docs/recover/restore.md", heading, "sh run")?))
 }
 
 pub async fn the_commands_of_the_manual_restore_a_cluster_without_kubelets(run: &TestRun) -> Result<()> {

@@ -109,6 +109,6 @@ impl OnMachines<'_> {
 
 /// The commands for a lost quorum, step by step.
 fn steps_of_the_manual() -> Result<[String; 5]> {
-    let steps = manual::steps("docs/controller-failures.md", "Lost quorum", "sh run")?;
+    let steps = manual::steps("docs/recover/controllers.md", "Lost quorum", "sh run")?;
     steps.try_into().ok().context("the manual does not have five blocks of commands for a lost quorum")
 }

@@ -14,7 +14,7 @@ use super::{NAME, OnMachines, ensure_clean, no_kubelets};
 use crate::support::{MACHINE, POOLED, TestRun, answer, kubectl, name, workload_client};
 
 const LOST_AFTER: Duration = Duration::from_mins(3);
-const MANUAL: &str = include_str!("../../../../docs/machines.md");
+const MANUAL: &str = include_str!("../../../../docs/machines/README.md");
 
 pub async fn a_site_outlives_a_shutdown_and_the_return_of_a_lost_controller(run: &TestRun) -> Result<()> {
     let mut pool = OnMachines::pool(run, 4, e2e::pool::JOIN_PORT).await?;

@@ -41,7 +41,7 @@ pub async fn the_chart_installs_the_providers(run: &TestRun) -> Result<()> {
     release::charts::files(manager)?.write(&folder)?;
     let registry = Registry::at(NODE_IP.parse()?, &folder).await?;
     registry.mirror(&folder.join(release::operator::ARCHIVE))?;
-    let commands = manual::blocks("docs/release-files.md", "The provider chart", "sh run")?;
+    let commands = manual::blocks("docs/install/release-files.md", "The provider chart", "sh run")?;
     shell(run, &commands.replace("registry.example.com", &format!("http://{}", registry.address()))).await?;
     let sources =
         ask(run, &["get", "configmaps", "-l=provider.cluster.x-k8s.io/name=k0sproject-k0smotron", "-o=name"])
@@ -138,7 +138,7 @@ if grep capi-controller-manager bundled; then exit 1; fi"
 pub async fn the_way_back_stops_only_our_managers(run: &TestRun) -> Result<()> {
     let list = ["get", "pods", "-l=control-plane=controller-manager", "-o=name"];
     let before = ask(run, &list).await?;
-    let guide = manual::blocks("docs/migrate-from-go.md", "Go back", "sh run")?;
+    let guide = manual::blocks("docs/install/from-go.md", "Go back", "sh run")?;
     let lines = guide.lines().skip_while(|it| !it.contains("kubectl scale"));
     let stop = lines.take_while(|it| !it.contains("preflight")).collect::<Vec<_>>().join("\n");
     shell(run, &stop.replace("--namespace k0smotron", &format!("--namespace {NAMESPACE}"))).await?;

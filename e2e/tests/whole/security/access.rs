@@ -114,7 +114,7 @@ async fn server(kubeconfig: &Path) -> Result<String> {
 }
 
 fn recipe(heading: &str, kind: &str) -> Result<Value> {
-    let mut object: Value = serde_saphyr::from_str(&manual::blocks("docs/security.md", heading, kind)?)?;
+    let mut object: Value = serde_saphyr::from_str(&manual::blocks("docs/operate/access.md", heading, kind)?)?;
     object["metadata"]["namespace"] = json!(NAME);
     Ok(object)
 }

@@ -64,7 +64,7 @@ async fn starts_under_a_quota(run: &TestRun) -> Result<()> {
         "resources": {"requests": {"cpu": "10m", "memory": "256Mi"}, "limits": {"cpu": "2", "memory": "2Gi"}},
         "k0sConfig": {"spec": {"api": {"extraArgs": {"audit-log-maxsize": "1"}}}},
     });
-    let mut cluster = serde_saphyr::from_str(&manual::blocks("docs/audit.md", "Rules", "yaml")?)?;
+    let mut cluster = serde_saphyr::from_str(&manual::blocks("docs/operate/access.md", "Rules", "yaml")?)?;
     k0s::merge(&mut cluster, json!({"metadata": metadata, "spec": spec}));
     run.apply(&[namespace, quota, cluster]).await?;
     hosted_ready(run, SHOP, 1, 0).await

@@ -80,7 +80,7 @@ async fn on_postgresql(run: &TestRun, postgres: &Postgres, rotations: i64) -> Re
     ensure!(missed == 0, "{missed} lists lack an acknowledged Secret");
     let written = rotate_under_a_writer(run, VAULT, rotations).await?;
     // With one key left, no Secret can have been overlooked.
-    let recipe = manual::blocks("docs/encryption.md", "Removing old keys", "sh run")?;
+    let recipe = manual::blocks("docs/operate/keys.md", "Removing old keys", "sh run")?;
     let before = uids(run, VAULT).await?;
     manual::shell(run, &run.folder(NAMESPACE)?, &[], &recipe.replace("keep=5", "keep=1")).await?;
     have_restarted(run, VAULT, &before).await?;

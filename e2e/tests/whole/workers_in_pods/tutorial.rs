@@ -15,7 +15,7 @@ use super::plugin_image::{self, FOR_JOBS};
 use crate::support::manual::{blocks, shell};
 use crate::support::{PlugIn, TestRun, kubectl};
 
-const PAGE: &str = "docs/tutorials/ci-jobs.md";
+const PAGE: &str = "docs/start/ci-jobs.md";
 /// Keeps Buildah's images in the project's folder.
 pub const BUILDAH: &str = r#"buildah() { BUILDAH_ISOLATION=chroot command buildah --storage-driver vfs --root "$PWD/.images" --runroot "$PWD/.images" "$@"; }"#;
 

@@ -19,7 +19,7 @@ condition! {
         next: "The controller generates no other CA, because nodes and clients would not trust it, and \
                leaves the pods as they are.",
         remedy: "Restore the Secret from a backup. If you have none, see \"Lost or expiring CAs\" in \
-                 docs/certificates.md.",
+                 docs/operate/keys.md.",
     }
     SIGNING_KEY_MISSING "SigningKeyMissing" {
         meaning: "The Secret of a CA has no private key, so nothing can be signed with it.",

@@ -27,7 +27,7 @@ condition! {
                   taken over from the Go implementation.",
         next: "The pods keep running unchanged until you act.",
         remedy: "Move a database on an emptyDir to a PVC with `kubectl k0smotron persist`. For pods \
-                 of the Go implementation, read \"Conversion\" in docs/take-over-hosted.md, and run the \
+                 of the Go implementation, read \"Conversion\" in docs/install/from-go.md, and run the \
                  command in the message.",
     }
     OUTSIDE_WINDOW "OutsideWindow" {
@@ -58,7 +58,7 @@ condition! {
     SNAPSHOT_FAILED "SnapshotFailed" {
         meaning: "A minor upgrade waits, because its Snapshot has failed.",
         next: "The controller requests another one within ten minutes, and keeps the pods running.",
-        remedy: "Fix the backup, as \"A backup fails\" in docs/troubleshooting.md describes. To continue \
+        remedy: "Fix the backup, as \"A backup fails\" in docs/recover/troubleshooting.md describes. To continue \
                  without a Snapshot, set the control plane's annotation k0smotron.io/skip-snapshot to \
                  the value in the message.",
     }
@@ -67,6 +67,6 @@ condition! {
                   are too old or have not been checked yet.",
         next: "The controller leaves the pods as they are until the upgrade is possible.",
         remedy: "If you have lowered the version, set it back. Go up one minor version at a time, in spec.version for k0s and in \
-                 spec.storage.etcd.image for etcd. Upgrade Nodes that are too old first. See \"Upgrading k0s\" in docs/hosted.md.",
+                 spec.storage.etcd.image for etcd. Upgrade Nodes that are too old first. See \"Upgrading k0s\" in docs/hosted/README.md.",
     }
 }

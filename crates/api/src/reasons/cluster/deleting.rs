@@ -18,7 +18,7 @@ condition! {
         meaning: "The deletion waits, because its Snapshot has failed.",
         next: "The controller requests another one. If spec.backup.before is not set, it deletes the cluster \
                after three failures or ten minutes.",
-        remedy: "Fix the backup, as \"A backup fails\" in docs/troubleshooting.md describes. To continue \
+        remedy: "Fix the backup, as \"A backup fails\" in docs/recover/troubleshooting.md describes. To continue \
                  without a Snapshot, set the control plane's annotation k0smotron.io/skip-snapshot to \
                  the value in the message.",
     }
@@ -35,6 +35,6 @@ condition! {
         next: "The controller deletes the control plane, then etcd, and then removes its finalizer.",
         remedy: "If this lasts, look for pods that stay Terminating, and for other controllers' \
                  finalizers in `kubectl get kmc NAME -o yaml`. See \"A deletion is stuck\" in \
-                 docs/troubleshooting.md.",
+                 docs/recover/troubleshooting.md.",
     }
 }

@@ -41,7 +41,7 @@ condition! {
         meaning: "An etcd member is not Ready. The other members have a quorum, so etcd still works.",
         next: "The controller waits for the member, and replaces it if its PVC is gone.",
         remedy: "Find out why the member is down with `kubectl describe pod POD` and `kubectl logs POD \
-                 -c etcd`. Replace the member only if its volume is lost, as docs/storage.md describes.",
+                 -c etcd`. Replace the member only if its volume is lost, as docs/hosted/storage.md#etcd describes.",
         rank: Failure,
     }
     QUORUM_LOST "QuorumLost" {
@@ -49,7 +49,7 @@ condition! {
         next: "The controller changes nothing in etcd until enough members are Ready.",
         remedy: "Get the etcd pods running again, and do not delete their PVCs. If their volumes are \
                  lost, restart etcd from a surviving member with `kubectl k0smotron recover`, or restore \
-                 a backup. See docs/lost.md.",
+                 a backup. See docs/recover/README.md.",
         rank: Failure,
     }
     RECOVERING "Recovering" {

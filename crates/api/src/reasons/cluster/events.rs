@@ -12,7 +12,7 @@ constants! {
         meaning: "The image with shared binaries cannot be pulled for this version of k0s.",
         next: "The cluster takes the official image, which needs more memory, and tries the other one again with \
                its next version.",
-        remedy: "Publish the image for each version that you run; see docs/shared-binaries.md.",
+        remedy: "Publish the image for each version that you run; see docs/hosted/sizing.md#the-recommended-k0s-image.",
     }
     CAS_REPLACED "CAsReplaced" {
         meaning: "The cluster has new CAs, as the annotation k0smotron.io/replace-cas asks.",
@@ -64,7 +64,7 @@ constants! {
     CA_EXPIRING "CAExpiring" {
         meaning: "A CA expires within 180 days.",
         next: "The controller repeats this event every week, but does not renew the CA.",
-        remedy: "Replace the CA before it expires, as \"Lost or expiring CAs\" in docs/certificates.md \
+        remedy: "Replace the CA before it expires, as \"Lost or expiring CAs\" in docs/operate/keys.md \
                  describes.",
     }
     MEMBER_ADDED "MemberAdded" {

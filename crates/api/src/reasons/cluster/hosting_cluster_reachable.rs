@@ -34,7 +34,7 @@ condition! {
                   other settings that are not allowed.",
         next: "Running pods stay as they are.",
         remedy: "Put a kubeconfig with embedded credentials into the Secret that \
-                 spec.remoteHostCluster.kubeconfigRef names. See \"The kubeconfig\" in docs/hosting.md.",
+                 spec.remoteHostCluster.kubeconfigRef names. See \"The kubeconfig\" in docs/hosted/hosting.md.",
     }
     UNREACHABLE "Unreachable" {
         meaning: "The hosting cluster does not answer, or does not accept the credentials.",

@@ -31,6 +31,6 @@ condition! {
                   the backup's Secrets.",
         next: "Nothing else is affected.",
         remedy: "Before you run clusterctl move, follow \"Moving a hosted cluster with its data\" in \
-                 docs/backup-and-move.md.",
+                 docs/operate/move.md.",
     }
 }

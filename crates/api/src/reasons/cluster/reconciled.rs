@@ -18,12 +18,12 @@ condition! {
         meaning: "A patch or a pod template cannot be applied, or the API server refuses the result.",
         next: "Until it is corrected, the controller follows the last valid spec, if there is one.",
         remedy: "Correct or remove the failing entry of spec.patches, or the failing podTemplate. See \
-                 docs/customising.md.",
+                 docs/hosted/customising.md.",
     }
     NOT_TAKEN_OVER "NotTakenOver" {
         meaning: "The Go implementation created the cluster, and something keeps the manager from taking it over.",
         next: "The controller writes only the status. The pods keep running, and the cluster can be deleted.",
-        remedy: "Look up the cause under \"Obstacles\" in docs/take-over-hosted.md, which says how to \
+        remedy: "Look up the cause under \"Obstacles\" in docs/install/from-go.md, which says how to \
                  remove it.",
     }
     ROOT_OWNER_LOST "RootOwnerLost" {
@@ -55,14 +55,14 @@ condition! {
                new one.",
         remedy: "If this lasts, check that the new host name resolves to the ingress controller or the \
                  Gateway, and that TLS is passed through. See \"Changing the address\" in \
-                 docs/one-address.md.",
+                 docs/hosted/networking.md.",
     }
     DATA_SOURCE_MISSING "DataSourceMissing" {
         meaning: "The Secret with the address of the database, or with the certificates for an external etcd, is \
                   missing or incomplete.",
         next: "The controller creates and changes no pods until it exists.",
         remedy: "Create the Secret that spec.storage refers to, or add the key that it lacks. See \
-                 docs/databases.md.",
+                 docs/hosted/storage.md#postgresql-mysql-or-a-nats-server.",
     }
     WAITING_FOR_FORMER_CLUSTER "WaitingForFormerCluster" {
         meaning: "Objects of a deleted cluster of the same name still exist.",
@@ -77,14 +77,14 @@ condition! {
                with an empty database.",
         remedy: "Restore the volumes. If the cluster has a Snapshot, you can instead run `kubectl k0smotron \
                  restore NAME --from SNAPSHOT`. If no copy is left, the annotation k0smotron.io/start-empty \
-                 gives up the data. See \"Lost data\" in docs/storage.md.",
+                 gives up the data. See \"Lost data\" in docs/hosted/storage.md.",
     }
     WAITING_FOR_RESTORE "WaitingForRestore" {
         meaning: "The Cluster was restored from a backup, and some of its objects have not been restored \
                   yet.",
         next: "The controller waits for CAs without a limit, and for other objects for 30 seconds.",
         remedy: "Restore the missing object from the same backup. See \"Restoring the management \
-                 cluster\" in docs/backup-and-move.md.",
+                 cluster\" in docs/operate/move.md.",
     }
     VOLUMES_OF_FORMER_CLUSTER "VolumesOfFormerCluster" {
         meaning: "PVCs of a deleted cluster of the same name exist, and their data may still be needed. Or they are reused, \
@@ -114,6 +114,6 @@ condition! {
         next: "The controller repeats writes that have failed, and leaves objects of others alone.",
         remedy: "If the API server refused a write, correct the permission, quota or admission webhook \
                  that its error names. If a name is taken, create this cluster under another name. For a \
-                 restored Cluster in a hosting cluster, see \"Moving and restoring\" in docs/hosting.md.",
+                 restored Cluster in a hosting cluster, see \"Moving and restoring\" in docs/hosted/hosting.md.",
     }
 }

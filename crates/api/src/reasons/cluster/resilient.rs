@@ -19,13 +19,13 @@ condition! {
     DRAIN_BLOCKED "DrainBlocked" {
         meaning: "The only copy of the data is on a node that is cordoned, and cannot move by itself.",
         next: "A PodDisruptionBudget refuses the eviction of its pod.",
-        remedy: "Take one of the ways in the message; docs/management-nodes.md explains them.",
+        remedy: "Take one of the ways in the message; docs/hosted/availability.md#draining-and-upgrading-management-nodes explains them.",
     }
     QUORUM_IN_ONE_PLACE "QuorumInOnePlace" {
         meaning: "The database loses its quorum if one node or zone fails.",
         next: "The controller does not move members by itself.",
         remedy: "Delete the pod of one member on that node or in that zone, so that it is scheduled \
-                 elsewhere. If its volume cannot follow, replace the member, as docs/storage.md \
+                 elsewhere. If its volume cannot follow, replace the member, as docs/hosted/storage.md#etcd \
                  describes.",
         rank: Remark,
     }
@@ -35,6 +35,6 @@ condition! {
         next: "When those pods end, the cluster loses its data or its quorum, unless a majority of the \
                members has intact PVCs.",
         remedy: "Do not delete a pod or drain a node yet. Follow \"PVCs were deleted while their pods \
-                 run\" in docs/lost.md.",
+                 run\" in docs/recover/README.md.",
     }
 }

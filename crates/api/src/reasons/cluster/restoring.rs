@@ -43,7 +43,7 @@ condition! {
         meaning: "Old PVCs may hold data that no Snapshot has.",
         next: "The cluster stays down until you delete those PVCs or cancel the restore.",
         remedy: "Save what you need from the old PVCs, and then delete them. See \"If there is no final \
-                 Snapshot\" in docs/restore.md.",
+                 Snapshot\" in docs/recover/restore.md.",
     }
     DELETING_VOLUMES "DeletingVolumes" {
         meaning: "The old PVCs are being deleted. The restore can no longer be cancelled.",

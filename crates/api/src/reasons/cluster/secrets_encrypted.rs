@@ -46,6 +46,6 @@ condition! {
                   that the API servers use.",
         next: "Running API servers keep their keys, and no new ones are generated.",
         remedy: "Recreate the Secret from the keys that the API servers still have, as \"Lost keys\" in \
-                 docs/encryption.md describes.",
+                 docs/operate/keys.md describes.",
     }
 }

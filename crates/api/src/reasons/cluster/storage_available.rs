@@ -9,7 +9,7 @@ condition! {
         next: "Writes will fail when the database is full.",
         remedy: "Enlarge the database's volume, or raise etcd's --quota-backend-bytes if that is the \
                  limit. With etcd, you can delete objects in the workload cluster instead. See \"A full \
-                 database\" in docs/storage.md.",
+                 database\" in docs/hosted/storage.md.",
         rank: Remark,
     }
     FULL "Full" {
@@ -18,6 +18,6 @@ condition! {
                room.",
         remedy: "Raise spec.storage.etcd.persistence.size, or etcd's --quota-backend-bytes if that is \
                  the limit. If you cannot add space, delete objects in the workload cluster. See \"etcd \
-                 is full\" in docs/troubleshooting.md.",
+                 is full\" in docs/recover/troubleshooting.md.",
     }
 }

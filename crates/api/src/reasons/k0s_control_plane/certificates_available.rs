@@ -14,6 +14,6 @@ condition! {
         meaning: "The Secret of a CA or of the service account key is missing or cannot be used.",
         next: "The manager generates it only if the cluster is new.",
         remedy: "Restore the Secret from a backup, with its tls.crt and tls.key. See \"Lost or expiring \
-                 CAs\" in docs/certificates.md.",
+                 CAs\" in docs/operate/keys.md.",
     }
 }

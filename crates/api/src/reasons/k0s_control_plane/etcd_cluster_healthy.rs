@@ -27,7 +27,7 @@ condition! {
         meaning: "Too few etcd members are running for a quorum, so the API is down.",
         next: "The manager neither creates nor deletes Machines.",
         remedy: "Start the lost hosts again. If they are gone for good, follow \"Lost quorum\" in \
-                 docs/controller-failures.md.",
+                 docs/recover/controllers.md.",
         rank: Failure,
     }
     LEARNER_PRESENT "LearnerPresent" {
@@ -46,7 +46,7 @@ condition! {
         meaning: "A failed join may have left a member, which counts for the quorum or blocks further joins.",
         next: "The manager removes such a member if it can reach port 2380 of the controllers.",
         remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
-                 to no controller. See \"Failed joins\" in docs/controller-failures.md.",
+                 to no controller. See \"Failed joins\" in docs/recover/controllers.md.",
         rank: Failure,
     }
     CONNECTION_DOWN "ConnectionDown" {

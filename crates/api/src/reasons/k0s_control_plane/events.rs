@@ -17,7 +17,7 @@ constants! {
         meaning: "The message tells what the adoption means for a Machine or for the cluster.",
         next: "The condition Reconciled tells whether the adoption goes ahead.",
         remedy: "Before you replace an adopted controller, read the report and \"Update and replace \
-                 controllers\" in docs/adoption.md.",
+                 controllers\" in docs/machines/adoption.md.",
     }
     CONTENT_NOT_WATCHED "ContentNotWatched" {
         meaning: "A Secret, ConfigMap or key in k0sConfigSpec is missing, or lacks the cluster label.",
@@ -80,7 +80,7 @@ constants! {
     UPDATE_WARNING "UpdateWarning" {
         meaning: "The new version may not work with old kubelets, drop-ins or etcd data, or needs the Internet.",
         next: "The manager follows the spec.",
-        remedy: "Check the warning against docs/cluster-upgrades.md. To hold the rollout meanwhile, set \
+        remedy: "Check the warning against docs/operate/upgrade-clusters.md. To hold the rollout meanwhile, set \
                  the annotation k0smotron.io/pause-rollout.",
     }
     UPDATE_CANCELLED "UpdateCancelled" {
@@ -127,13 +127,13 @@ constants! {
         meaning: "A setting in the k0s configuration has no effect, or could not be checked.",
         next: "The manager follows the spec.",
         remedy: "Correct or remove those settings in spec.k0sConfigSpec.k0s. See \"Warnings\" in \
-                 docs/k0s-configuration.md.",
+                 docs/reference/limits.md#checks-of-the-k0s-configuration.",
     }
     HEALTH_PATHS_CLOSING "HealthPathsClosing" {
         meaning: "Existing controllers answer health checks without credentials, and new ones will not.",
         next: "A load balancer with HTTPS checks will not use the new ones.",
         remedy: "Switch the load balancer to TCP checks, or allow the health paths in your own \
-                 authentication settings. See \"Health paths\" in docs/machines.md.",
+                 authentication settings. See \"Health paths\" in docs/machines/networking.md.",
     }
     TAKEN_OVER "TakenOver" {
         meaning: "The Machines of the Go implementation were taken over as they are.",

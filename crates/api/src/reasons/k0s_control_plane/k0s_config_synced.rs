@@ -32,7 +32,7 @@ condition! {
         meaning: "Some controllers were set up for a former endpoint.",
         next: "Only new Machines get the current endpoint.",
         remedy: "Replace the controllers by setting spec.rollout.after to the current time, and then \
-                 replace the workers. See \"Moving to another endpoint\" in docs/endpoint.md.",
+                 replace the workers. See \"Moving to another endpoint\" in docs/machines/networking.md.",
     }
     NODE_LOCAL_DRIFT "NodeLocalDrift" {
         meaning: "The configuration file on a controller's host differs from the spec. The difference is older \

@@ -25,7 +25,7 @@ condition! {
         meaning: "The Secret of a CA is missing or cannot be used.",
         next: "The manager creates no Machine until the CA can be used.",
         remedy: "Restore the Secret from a backup, with its tls.crt and tls.key. See \"Lost or expiring \
-                 CAs\" in docs/certificates.md.",
+                 CAs\" in docs/operate/keys.md.",
     }
     WAITING_FOR_TUNNEL "WaitingForTunnel" {
         meaning: "The tunnel client's manifest does not exist yet, or the only running clients are on \
@@ -57,13 +57,13 @@ condition! {
         meaning: "A running cluster is to be adopted, and its Machines, hosts or members are not known yet.",
         next: "The manager changes nothing in that cluster.",
         remedy: "If this lasts, check that every running controller has a Machine and a RemoteMachine \
-                 that can reach its host. See \"Describe each host\" in docs/adoption.md.",
+                 that can reach its host. See \"Describe each host\" in docs/machines/adoption.md.",
     }
     ADOPTION_REFUSED "AdoptionRefused" {
         meaning: "The CAs, the Machines or the spec do not match the running cluster.",
         next: "The manager changes nothing in that cluster.",
         remedy: "Make the CA Secrets, the Machines and the spec match the running cluster. The message \
-                 lists each difference, and docs/adoption.md has the steps.",
+                 lists each difference, and docs/machines/adoption.md has the steps.",
     }
     READY_TO_ADOPT "ReadyToAdopt" {
         meaning: "The running cluster can be adopted; the message is the report.",
@@ -76,7 +76,7 @@ condition! {
         next: "The manager writes only the status.",
         remedy: "Run the Go manager until it has finished the change. To let this manager finish it \
                  instead, set the annotation k0smotron.io/take-over-now to true. See \
-                 docs/take-over-machines.md.",
+                 docs/install/from-go.md#controllers-on-machines.",
     }
     MIXED_MANAGEMENT "MixedManagement" {
         meaning: "The Cluster has a control plane Machine that this control plane does not own.",
@@ -97,14 +97,14 @@ condition! {
         meaning: "Too few etcd members are running for a quorum, so the API is down.",
         next: "The manager neither creates nor deletes Machines.",
         remedy: "Start the lost hosts again. If they are gone for good, follow \"Lost quorum\" in \
-                 docs/controller-failures.md.",
+                 docs/recover/controllers.md.",
         rank: Failure,
     }
     ALL_CONTROLLERS_LOST "AllControllersLost" {
         meaning: "The cluster was initialized, but none of its controller Machines exists any more.",
         next: "The manager does not initialize a new, empty cluster.",
         remedy: "If the hosts still exist, restore their Machines from a backup of the management \
-                 cluster. Otherwise, restore a Snapshot, as docs/restore-machines.md describes.",
+                 cluster. Otherwise, restore a Snapshot, as docs/recover/restore.md#controllers-on-machines describes.",
     }
     WAITING_FOR_JOIN "WaitingForJoin" {
         meaning: "A controller is joining, or has just joined.",
@@ -135,7 +135,7 @@ condition! {
         next: "The manager takes no step that such a member would make unsafe.",
         remedy: "Run `k0s etcd member-list` on a healthy controller, and remove any member that belongs \
                  to no controller. Then give the annotation k0smotron.io/retry-join a new value. See \"Failed \
-                 joins\" in docs/controller-failures.md.",
+                 joins\" in docs/recover/controllers.md.",
         rank: Failure,
     }
     WAITING_FOR_LEAVE "WaitingForLeave" {
@@ -152,7 +152,7 @@ condition! {
         meaning: "Cluster API is deleting a Machine.",
         next: "The manager continues when the Machine is gone.",
         remedy: "If this lasts, read what the deletion waits for with `kubectl describe machine NAME`. \
-                 See \"A deletion is stuck\" in docs/troubleshooting.md.",
+                 See \"A deletion is stuck\" in docs/recover/troubleshooting.md.",
     }
     WAITING_FOR_WORKERS_DELETION "WaitingForWorkersDeletion" {
         meaning: "The control plane is being deleted, but the Cluster still has workers.",
@@ -200,7 +200,7 @@ condition! {
         meaning: "A minor upgrade or the deletion waits, because its Snapshot has failed.",
         next: "The manager requests another one within ten minutes. If spec.backup.before is not set, a deletion \
                goes on after three failures or ten minutes.",
-        remedy: "Fix the backup, as \"A backup fails\" in docs/troubleshooting.md describes. To continue \
+        remedy: "Fix the backup, as \"A backup fails\" in docs/recover/troubleshooting.md describes. To continue \
                  without a Snapshot, set the control plane's annotation k0smotron.io/skip-snapshot to \
                  the value in the message.",
     }
@@ -262,7 +262,7 @@ condition! {
         next: "The manager tries again later.",
         remedy: "Remove the cause that the message names. A restart by autopilot needs a host that can download \
                  its k0s version, and no PodDisruptionBudget that blocks the drain. See \"Restarts on \
-                 machines\" in docs/certificates.md.",
+                 machines\" in docs/operate/keys.md.",
     }
     CONFIG_TAKEN_BACK "ConfigTakenBack" {
         meaning: "A controller did not work with the changed configuration, so it has its former one.",
@@ -287,7 +287,7 @@ condition! {
         meaning: "A rollout, scale-down or repair would delete the Machine whose host is, or was, the endpoint.",
         next: "The manager keeps that Machine, because deleting it could take the API down.",
         remedy: "Move the endpoint and its clients, as \"Moving to another endpoint\" in \
-                 docs/endpoint.md describes. Then annotate the Machine with \
+                 docs/machines/networking.md describes. Then annotate the Machine with \
                  cluster.x-k8s.io/delete-machine=true.",
     }
     NEW_ENDPOINT_UNREACHABLE "NewEndpointUnreachable" {

@@ -36,7 +36,7 @@ condition! {
         meaning: "The Go implementation created the tunnel, and it has not been taken over.",
         next: "The manager leaves its objects alone, and creates no Machine while the tunnel is enabled.",
         remedy: "Read why in the condition Reconciled, and see \"Tunnels\" in \
-                 docs/take-over-machines.md. If nothing uses the tunnel, delete the objects that the \
+                 docs/install/from-go.md. If nothing uses the tunnel, delete the objects that the \
                  message names.",
     }
     KEPT "Kept" {

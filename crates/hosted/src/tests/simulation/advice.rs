@@ -133,7 +133,7 @@ impl World {
         self.require(has_room, &format!("etcd refuses writes after {event:?}"));
     }
 
-    /// The procedure in docs/lost.md.
+    /// The procedure in docs/recover/README.md.
     fn rescue_volumes(&mut self) {
         if self.reads("take a Snapshot") && self.serves() {
             let before = self.bucket.files.len();

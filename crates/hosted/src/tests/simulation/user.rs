@@ -38,7 +38,7 @@ pub struct User {
     pub moves: bool,
     /// The CA that is to be replaced.
     pub former_ca: Option<String>,
-    /// An unfinished change is one for which docs/availability.md rules out a rollback.
+    /// An unfinished change is one for which docs/hosted/availability.md rules out a rollback.
     pub has_no_way_back: bool,
 }
 

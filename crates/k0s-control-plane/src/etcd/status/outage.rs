@@ -25,7 +25,7 @@ pub fn during_leave(observed: &Observed, leaver: &OwnMachine) -> String {
 /// A restore loses every write since its Snapshot, so the way back from a controller's own data comes first.
 pub fn last_resort(observed: &Observed) -> String {
     let first = if observed.storage().is_etcd() {
-        "; if a controller's host still has its data, follow \"Lost quorum\" in docs/controller-failures.md"
+        "; if a controller's host still has its data, follow \"Lost quorum\" in docs/recover/controllers.md"
     } else {
         ""
     };

@@ -13,7 +13,7 @@ pub const HOST: &str = "Describe each host";
 const PAUSED: &str = "cluster.x-k8s.io/paused";
 
 fn block(heading: &str, kind: &str) -> Result<String> {
-    let mut all = Page::read("docs/adoption.md")?.blocks.into_iter();
+    let mut all = Page::read("docs/machines/adoption.md")?.blocks.into_iter();
     Ok(all
         .find(|it| it.heading == heading && it.kind == kind)
         .with_context(|| format!("no {kind} under {heading:?}"))?

@@ -20,7 +20,7 @@ use crate::support::manual::{blocks, shell};
 use crate::support::{CAPI_CLUSTER, HOSTED_CONTROL_PLANE, POOLED, TestRun, WITHOUT_NODES, name, objects_of};
 
 const STEPS: &str = "readme,kept-ca,safeguards,pipeline,delete";
-const CI: &str = "docs/tutorials/ci-jobs.md";
+const CI: &str = "docs/start/ci-jobs.md";
 const DELETE: &str = "kubectl label clusters.cluster.x-k8s.io --all k0smotron.io/deletion-protection-
 kubectl delete clusters.cluster.x-k8s.io --all
 kubectl delete namespace ci --ignore-not-found";
@@ -80,7 +80,7 @@ impl Reader<'_> {
     async fn adds_the_safeguards_to_a_running_cluster(&self) -> Result<()> {
         let (run, store) = (self.run, Store::start(self.run).await?);
         let mut shop: Value =
-            serde_saphyr::from_str(&blocks("docs/cluster-classes.md", "Safeguards", "yaml")?)?;
+            serde_saphyr::from_str(&blocks("docs/machines/cluster-classes.md", "Safeguards", "yaml")?)?;
         shop["metadata"]["annotations"]["k0smotron.io/external-address"] = json!(NODE_IP);
         shop["spec"]["topology"]["version"] = json!(run.version());
         set_variable(&mut shop, "controllerArgs", json!([WITHOUT_NODES]));

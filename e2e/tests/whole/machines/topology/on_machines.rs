@@ -66,7 +66,7 @@ pub async fn a_cluster_of_the_shipped_class_is_changed_through_its_topology(
 }
 
 impl OnMachines<'_> {
-    /// By the commands in docs/cluster-upgrades.md.
+    /// By the commands in docs/operate/upgrade-clusters.md.
     async fn a_held_update_is_taken_back(&self, former: &K0s, next: &K0s) -> Result<()> {
         const UNCHECKED: &str = "unsafe.topology.cluster.x-k8s.io/disable-update-version-check";
         let host = self.host_of(&self.controllers().await?[0]).await?;

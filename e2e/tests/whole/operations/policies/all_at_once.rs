@@ -19,7 +19,7 @@ use crate::support::lived_in::{Census, furnish_pods};
 use crate::support::{CLUSTER, POD, PlugIn, TestRun, answer, hosted, hosted_ready, manual, workload_client};
 use crate::warnings::ANY;
 
-const MANUAL: &str = "docs/policies.md";
+const MANUAL: &str = "docs/hosted/restricted.md";
 const ETCD: &str = "with-etcd";
 const SQLITE: &str = "with-sqlite";
 

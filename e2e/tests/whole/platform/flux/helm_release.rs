@@ -39,7 +39,7 @@ pub async fn waits_for_a_slow_cluster(run: &TestRun, pool: &Pool) -> Result<()> 
     std::fs::create_dir_all(&charts)?;
     output("cp", &["-R", &k0rdent::cluster_chart().to_string_lossy(), &charts.to_string_lossy()])?;
     flux.push(FLEET).await?;
-    let text = manual::blocks("docs/gitops.md", "Clusters as HelmReleases", "yaml not-kubernetes")?;
+    let text = manual::blocks("docs/operate/gitops.md", "Clusters as HelmReleases", "yaml not-kubernetes")?;
     let mut spec = testbed::yaml::objects(&text.replace("flux-system", &run.namespace))?[0]["spec"].take();
     spec["values"] = k0rdent::values(run, pool)?;
     let _key_is_missing = run.provokes(REMOTE, &["SSHKeyMissing"]);

@@ -51,7 +51,7 @@ pub async fn clusters_follow_their_files(run: &TestRun) -> Result<()> {
 impl Flux<'_> {
     /// The Kustomizations under a heading, for this cluster.
     fn of_the_manual(&self, heading: &str, cluster: &str) -> Result<Vec<Value>> {
-        let text = manual::blocks("docs/gitops.md", heading, "yaml not-kubernetes")?;
+        let text = manual::blocks("docs/operate/gitops.md", heading, "yaml not-kubernetes")?;
         let mut all =
             testbed::yaml::objects(&text.replace("flux-system", &self.run.namespace).replace(SHOP, cluster))?;
         all.retain(|it| it["kind"] == KUSTOMIZATION.2);

@@ -164,7 +164,7 @@ impl Protected<'_> {
         self.flux.until_applied(FLEET, &push(self.flux, self.files).await?).await?;
         let stuck = run.get(KUSTOMIZATION, SHOP).await?;
         ensure!(stuck["metadata"]["deletionTimestamp"].is_string(), "the manual's remedy is needless");
-        let remedy = manual::blocks("docs/deletion-protection.md", "After a refused prune", "sh run")?;
+        let remedy = manual::blocks("docs/operate/gitops.md", "After a refused prune", "sh run")?;
         manual::shell(run, &run.folder("home")?, &[], &remedy).await?;
         run.until(KUSTOMIZATION, SHOP, "it has ended", |it| {
             it["metadata"]["uid"] != stuck["metadata"]["uid"]

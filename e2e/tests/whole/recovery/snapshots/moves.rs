@@ -104,7 +104,7 @@ pub(super) async fn hibernate(run: &TestRun, yes: bool) -> Result<()> {
 }
 
 async fn follow_the_manual(run: &TestRun, heading: &str) -> Result<()> {
-    let commands = manual::blocks("docs/backup-and-move.md", heading, "sh run")?;
+    let commands = manual::blocks("docs/operate/move.md", heading, "sh run")?;
     manual::shell(run, &run.folder("home")?, &[], &commands).await
 }
 

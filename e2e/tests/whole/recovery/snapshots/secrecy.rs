@@ -63,7 +63,7 @@ pub fn open_with_age(store: &Store, snapshot: &str) -> Result<(String, String)> 
     fs::write(file("identity.txt"), &store.identity)?;
     fs::write(file("snapshot.age"), store.file(snapshot)?)?;
     fs::write(file("snapshot.yaml"), store.manifest(snapshot)?)?;
-    let page = Page::read("docs/snapshot-format.md")?;
+    let page = Page::read("docs/reference/snapshot-format.md")?;
     let commands = page.blocks.iter().find(|it| it.text.contains("age --decrypt")).context("no commands")?;
     output(Command::new("sh").args(["-ec", &commands.text]).current_dir(&folder))?;
     let keys = fs::read_to_string(file("keys.json"))?;

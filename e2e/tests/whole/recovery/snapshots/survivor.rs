@@ -96,7 +96,7 @@ async fn two_volumes_are_destroyed(run: &TestRun, user: &PlugIn<'_>) -> Result<(
     let annotations = run.get(CLUSTER, SHOP).await?["metadata"]["annotations"].to_string();
     ensure!(question.contains("pass --yes") && !annotations.contains("recover"), "{question}\n{annotations}");
     let printed = recover(run, user, SHOP).await?;
-    ensure_printed("docs/lost.md", "A hosted etcd has lost its quorum", &printed)
+    ensure_printed("docs/recover/README.md", "A hosted etcd has lost its quorum", &printed)
 }
 
 /// The other members keep their data, and their next pods work. The survivor has restarted, so it serves no client.

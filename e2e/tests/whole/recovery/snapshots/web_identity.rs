@@ -61,7 +61,7 @@ pub async fn backups_need_no_stored_key(run: &TestRun) -> Result<()> {
     let published = Issuer::publish(configuration, &public("/openid/v1/jwks").await?).await?;
     let server = published.minio(NODE_IP.parse()?)?;
     server.set_role_policy(
-        &manual::blocks("docs/web-identity.md", "MinIO", "json")?.replace("retail", &run.namespace),
+        &manual::blocks("docs/operate/backups.md", "MinIO", "json")?.replace("retail", &run.namespace),
     )?;
     let store = Store::with_role(run, server).await?;
     let other = run.within(&format!("{}-other", run.namespace), run.bed.k0s.clone())?;

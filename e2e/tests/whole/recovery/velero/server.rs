@@ -16,7 +16,7 @@ pub const BUCKET: &str = "velero";
 const LOCATION: Kind = ("velero.io", "v1", "BackupStorageLocation", "backupstoragelocations");
 
 pub async fn follow_the_manual(run: &TestRun, store: &Store, heading: &str) -> Result<()> {
-    during(run, store, &manual::blocks("docs/backup-and-move.md", heading, "sh run")?).await
+    during(run, store, &manual::blocks("docs/operate/move.md", heading, "sh run")?).await
 }
 
 /// Installs Velero, and runs it for as long as these commands take.
