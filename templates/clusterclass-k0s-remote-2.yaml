@@ -1,7 +1,7 @@
 # Clusters whose controllers and workers run on hosts of pools, which are reached over SSH. The Cluster must set
 # spec.controlPlaneEndpoint. cluster-template-topology.yaml uses this class.
 #
-# docs/cluster-classes.md explains the variables. A change of a class reaches every cluster that uses it, so give a
+# docs/machines/cluster-classes.md explains the variables. A change of a class reaches every cluster that uses it, so give a
 # changed copy a new name.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
@@ -141,6 +141,14 @@ spec:
         type: string
         minLength: 1
         default: default
+  - name: poolNamespace
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: The namespace of the pools, if it is not the Cluster's. A PoolGrant there must name the Cluster's namespace.
+        type: string
+        maxLength: 63
+        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
   - name: backup
     required: false
     schema:
@@ -228,6 +236,75 @@ spec:
         path: /spec/template/spec/k0sConfigSpec/args
         valueFrom:
           variable: controllerArgs
+  - name: backup
+    enabledIf: "{{ if .backup }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/backup
+        valueFrom:
+          variable: backup
+  # THE PLATFORM'S SETTINGS, for all clusters of this class; see docs/start/teams.md. Set enabledIf to "true", and
+  # write fields of the K0sControlPlane's spec between the backticks, as JSON.
+  #
+  # A Cluster's variables are merged into k0sConfigSpec.k0s, k0sConfigSpec.args and backup.
+  # The platform wins a conflict. Lists are joined, with the platform's items last; those replace items with the same
+  # name or path. Any other field counts only if no later patch sets it.
+  - name: platform
+    enabledIf: "false"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      # A patch sees only variables, so this replaces the whole spec of the K0sControlPlaneTemplate below.
+      - op: add
+        path: /spec/template/spec
+        valueFrom:
+          template: |
+            {{ $platform := mustFromJson `
+            {"remediation": {"lostNodeTimeoutSeconds": 600}}
+            ` }}
+
+            {{ $spec := dict "k0sConfigSpec" dict }}
+            {{ with .k0sConfig }}{{ $_ := set $spec.k0sConfigSpec "k0s" . }}{{ end }}
+            {{ with .controllerArgs }}{{ $_ := set $spec.k0sConfigSpec "args" . }}{{ end }}
+            {{ with .backup }}{{ $_ := set $spec "backup" . }}{{ end }}
+            {{/* A store is one address, so no part of a team's may stay. */}}
+            {{ if dig "backup" "s3" "" $platform }}{{ $_ := unset (get $spec "backup" | default dict) "s3" }}{{ end }}
+            {{ template "merge" dict "team" $spec "platform" $platform }}
+            {{ toJson $spec }}
+
+            {{/* Sprig's merge would join no lists, and takes the platform's false or "" for unset. */}}
+            {{ define "merge" }}
+              {{ range $key, $ours := .platform }}
+                {{ $theirs := get $.team $key }}
+                {{ if and (kindIs "map" $ours) (kindIs "map" $theirs) }}
+                  {{ template "merge" dict "team" $theirs "platform" $ours }}
+                {{ else if and (kindIs "slice" $ours) (kindIs "slice" $theirs) }}
+                  {{ $taken := list }}
+                  {{ range $ours }}
+                    {{ if kindIs "map" . }}{{ $taken = append $taken (coalesce .path .name) }}{{ end }}
+                  {{ end }}
+                  {{ $kept := list }}
+                  {{ range $theirs }}
+                    {{ if not (and (kindIs "map" .) (has (coalesce .path .name) (compact $taken))) }}
+                      {{ $kept = append $kept . }}
+                    {{ end }}
+                  {{ end }}
+                  {{ $_ := set $.team $key (concat $kept $ours | default list) }}
+                {{ else }}
+                  {{ $_ := set $.team $key $ours }}
+                {{ end }}
+              {{ end }}
+            {{ end }}
   - name: tunneling
     enabledIf: "{{ if .tunneling }}true{{ end }}"
     definitions:
@@ -347,19 +424,20 @@ spec:
         path: /spec/template/spec/pool
         valueFrom:
           variable: pool
-  - name: backup
-    enabledIf: "{{ if .backup }}true{{ end }}"
+  - name: poolNamespace
+    enabledIf: "{{ if .poolNamespace }}true{{ end }}"
     definitions:
     - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0sControlPlaneTemplate
+        apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+        kind: RemoteMachineTemplate
         matchResources:
           controlPlane: true
+          machineDeploymentClass: {names: [worker]}
       jsonPatches:
       - op: add
-        path: /spec/template/spec/backup
+        path: /spec/template/spec/poolNamespace
         valueFrom:
-          variable: backup
+          variable: poolNamespace
   - name: restore
     enabledIf: "{{ if .restore }}true{{ end }}"
     definitions:
@@ -442,7 +520,7 @@ spec:
     spec:
       pool: default
       # The Machine of a lost host goes, so that it holds up no rollout. When the host comes back, the manager
-      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/remote-machines.md.
+      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/machines/ssh-hosts.md.
       cleanUpPolicy: BestEffort
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2

@@ -1,7 +1,7 @@
 # Clusters whose control plane runs in pods of the management cluster, with workers in containers of the Docker
 # provider, for CI and laptops. cluster-template-docker.yaml uses this class.
 #
-# docs/cluster-classes.md explains the variables. A change of a class reaches every cluster that uses it, so give a
+# docs/machines/cluster-classes.md explains the variables. A change of a class reaches every cluster that uses it, so give a
 # changed copy a new name.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
@@ -235,6 +235,36 @@ spec:
         description: The Pod Security level that the control plane pods pass, as in `spec.podSecurity` of the control plane.
         type: string
         enum: [Baseline, Restricted]
+  - name: manifests
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Volumes with manifests that k0s applies in the cluster, as in `spec.manifests` of the control plane.
+        type: array
+        items:
+          type: object
+          required: [name]
+          x-kubernetes-preserve-unknown-fields: true
+          properties:
+            name: {type: string, minLength: 1}
+  - name: mounts
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Additional volumes of the control plane pods, as in `spec.mounts` of the control plane.
+        type: array
+        items:
+          type: object
+          required: [path]
+          x-kubernetes-preserve-unknown-fields: true
+          properties:
+            path: {type: string, pattern: ^/}
+  - name: hibernate
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Stops the control plane's pods and keeps its data. `kubectl k0smotron sleep` and `wake` set it.
+        type: boolean
   patches:
   - name: k0sConfig
     enabledIf: "{{ if .k0sConfig }}true{{ end }}"
@@ -262,6 +292,103 @@ spec:
         path: /spec/template/spec/controlPlaneFlags
         valueFrom:
           variable: controllerArgs
+  - name: manifests
+    enabledIf: "{{ if .manifests }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/manifests
+        valueFrom:
+          variable: manifests
+  - name: mounts
+    enabledIf: "{{ if .mounts }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/mounts
+        valueFrom:
+          variable: mounts
+  - name: backup
+    enabledIf: "{{ if .backup }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/backup
+        valueFrom:
+          variable: backup
+  # THE PLATFORM'S SETTINGS, for all clusters of this class; see docs/start/teams.md. Set enabledIf to "true", and
+  # write fields of the K0smotronControlPlane's spec between the backticks, as JSON.
+  #
+  # A Cluster's variables are merged into k0sConfig, controlPlaneFlags, manifests, mounts and backup.
+  # The platform wins a conflict. Lists are joined, with the platform's items last; those replace items with the same
+  # name or path. Any other field counts only if no later patch sets it.
+  - name: platform
+    enabledIf: "false"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      # A patch sees only variables, so this replaces the whole spec of the K0smotronControlPlaneTemplate below.
+      - op: add
+        path: /spec/template/spec
+        valueFrom:
+          template: |
+            {{ $platform := mustFromJson `
+            {}
+            ` }}
+
+            {{ $spec := dict }}
+            {{ with .k0sConfig }}{{ $_ := set $spec "k0sConfig" . }}{{ end }}
+            {{ with .controllerArgs }}{{ $_ := set $spec "controlPlaneFlags" . }}{{ end }}
+            {{ with .manifests }}{{ $_ := set $spec "manifests" . }}{{ end }}
+            {{ with .mounts }}{{ $_ := set $spec "mounts" . }}{{ end }}
+            {{ with .backup }}{{ $_ := set $spec "backup" . }}{{ end }}
+            {{/* A store is one address, so no part of a team's may stay. */}}
+            {{ if dig "backup" "s3" "" $platform }}{{ $_ := unset (get $spec "backup" | default dict) "s3" }}{{ end }}
+            {{ template "merge" dict "team" $spec "platform" $platform }}
+            {{ toJson $spec }}
+
+            {{/* Sprig's merge would join no lists, and takes the platform's false or "" for unset. */}}
+            {{ define "merge" }}
+              {{ range $key, $ours := .platform }}
+                {{ $theirs := get $.team $key }}
+                {{ if and (kindIs "map" $ours) (kindIs "map" $theirs) }}
+                  {{ template "merge" dict "team" $theirs "platform" $ours }}
+                {{ else if and (kindIs "slice" $ours) (kindIs "slice" $theirs) }}
+                  {{ $taken := list }}
+                  {{ range $ours }}
+                    {{ if kindIs "map" . }}{{ $taken = append $taken (coalesce .path .name) }}{{ end }}
+                  {{ end }}
+                  {{ $kept := list }}
+                  {{ range $theirs }}
+                    {{ if not (and (kindIs "map" .) (has (coalesce .path .name) (compact $taken))) }}
+                      {{ $kept = append $kept . }}
+                    {{ end }}
+                  {{ end }}
+                  {{ $_ := set $.team $key (concat $kept $ours | default list) }}
+                {{ else }}
+                  {{ $_ := set $.team $key $ours }}
+                {{ end }}
+              {{ end }}
+            {{ end }}
   - name: service
     definitions:
     - selector:
@@ -363,19 +490,6 @@ spec:
         path: /spec/template/spec/backend/docker/customImage
         valueFrom:
           variable: nodeImage
-  - name: backup
-    enabledIf: "{{ if .backup }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/backup
-        valueFrom:
-          variable: backup
   - name: restore
     enabledIf: "{{ if .restore }}true{{ end }}"
     definitions:
@@ -389,6 +503,19 @@ spec:
         path: /spec/template/spec/restore
         valueFrom:
           variable: restore
+  - name: hibernate
+    enabledIf: '{{ hasKey . "hibernate" }}'
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/hibernate
+        valueFrom:
+          variable: hibernate
   - name: audit
     enabledIf: "{{ if .audit }}true{{ end }}"
     definitions:
@@ -428,7 +555,7 @@ spec:
         path: /spec/template/spec/podSecurity
         valueFrom:
           variable: podSecurity
-  # The requests of docs/sizing.md. Those in the variables `resources` and `storage` win.
+  # The requests of docs/hosted/sizing.md. Those in the variables `resources` and `storage` win.
   - name: size
     enabledIf: '{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}'
     definitions:

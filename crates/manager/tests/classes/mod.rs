@@ -1,4 +1,6 @@
-//! The files in `templates/` keep the rules for a class that docs/cluster-classes.md gives.
+//! The files in `templates/` keep the rules for a class that docs/machines/cluster-classes.md gives.
+
+mod platform;
 
 use std::path::{Path, PathBuf};
 
@@ -77,7 +79,7 @@ fn each_class_has_a_cluster_template_with_the_version_that_kubelets_report() {
 
 #[test]
 fn the_hosted_templates_request_what_the_manual_recommends() {
-    let manual = std::fs::read_to_string(path("docs/sizing.md")).unwrap();
+    let manual = std::fs::read_to_string(path("docs/hosted/sizing.md")).unwrap();
     // CPU and memory of the control plane, then of etcd.
     let recommended = |size: &str| -> Vec<&str> {
         let row = manual.lines().find(|line| line.starts_with(&format!("| {size} |"))).unwrap();
@@ -221,7 +223,7 @@ fn each_variable_fits_the_field_that_receives_it() {
 
 #[test]
 fn each_variable_is_used_and_is_in_the_manual() {
-    let manual = std::fs::read_to_string(path("docs/cluster-classes.md")).unwrap();
+    let manual = std::fs::read_to_string(path("docs/machines/cluster-classes.md")).unwrap();
     for (class, objects) in all() {
         let sources: Vec<_> = patches(&objects[0]).iter().map(|(_, patch)| &patch["valueFrom"]).collect();
         for variable in items(&objects[0]["spec"]["variables"]) {
