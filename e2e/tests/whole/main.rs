@@ -53,6 +53,7 @@ mod sites;
 mod standalone;
 mod storage;
 mod support;
+mod teams;
 mod template;
 mod trials;
 mod troubles;
@@ -114,6 +115,7 @@ async fn chosen_scenarios(run: &TestRun) -> Result<()> {
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,
+        teams::NAME => Box::pin(teams::share_a_class_and_a_pool(run)).await?,
         "edge" => Box::pin(edge(run)).await?,
         names => long::scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
