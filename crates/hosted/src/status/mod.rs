@@ -25,7 +25,7 @@ use crate::resources::template::{INPUTS, LAYOUT};
 use crate::rollout::status::highest_version;
 use crate::rollout::upgrade;
 use crate::situation::Situation;
-use crate::storage::status::volume_resize;
+use crate::storage::status::{database_size, volume_resize};
 
 pub use conditions::invalid_spec;
 
@@ -98,6 +98,7 @@ fn of(situation: &Situation<'_>) -> HostedClusterStatus {
     }
     status.routing = routing::status(observed, former_routes::unused_since(situation));
     status.etcd = situation.membership.as_ref().map(|_| members(situation));
+    status.database_size = database_size(observed);
     status.certificates = expiries(situation);
     status.dynamic_config = dynamic_config(situation);
     status.volume_resize = volume_resize(situation);

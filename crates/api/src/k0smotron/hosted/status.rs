@@ -46,6 +46,9 @@ pub struct HostedClusterStatus {
     /// The etcd cluster, for storage `etcd`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub etcd: Option<EtcdStatus>,
+    /// Size in bytes of the database, to within a tenth. It is present for etcd in pods and for sqlite on a PVC, from 32 MiB on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub database_size: Option<i64>,
     /// Certificates and when they expire.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<CertificateStatus>,

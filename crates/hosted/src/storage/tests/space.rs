@@ -44,6 +44,25 @@ fn a_stateful_set_that_is_created_again_derives_its_quota_if_the_data_fits() {
 }
 
 #[test]
+fn h22_the_status_has_the_size_of_a_large_database_and_ignores_small_changes() {
+    for (last, size, expected) in [
+        (None, Some(31), None),
+        (None, Some(100), Some(100)),
+        (Some(100), Some(109), Some(100)),
+        (Some(100), Some(120), Some(120)),
+        (Some(100), Some(5), None),
+        (Some(100), None, Some(100)),
+    ] {
+        let mut observed = on_one_gibibyte();
+        if let Some(size) = size {
+            observed = measured(observed, [size, size, 2048], false);
+        }
+        observed.status.database_size = last.map(|it: i64| it << 20);
+        assert_eq!(plan(&observed).status.unwrap().database_size, expected.map(|it: i64| it << 20));
+    }
+}
+
+#[test]
 fn the_quota_follows_the_real_size_of_the_volume() {
     let template = settled(ETCD).etcd.unwrap().fact.template();
     let script =
