@@ -31,6 +31,19 @@ pub fn one_line(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
+/// Rows with aligned columns, as kubectl prints them.
+pub fn table(rows: impl IntoIterator<Item = Vec<String>>) -> String {
+    let rows: Vec<_> = rows.into_iter().collect();
+    let width =
+        |at: usize| rows.iter().filter_map(|row| Some(row.get(at)?.chars().count())).max().unwrap_or(0);
+    let widths: Vec<_> = (0..rows.first().map_or(0, Vec::len)).map(width).collect();
+    let line = |row: &Vec<String>| {
+        let cells: Vec<_> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        one_line(cells.join("   ").trim_end()) + "\n"
+    };
+    rows.iter().map(line).collect()
+}
+
 /// An error with its causes. Of a refusal by the API server only the message is shown.
 pub fn cause(error: &anyhow::Error) -> String {
     reconcile::for_users(error)

@@ -30,8 +30,18 @@ pub enum TimeToLive {
     Refused(Reason, String),
 }
 
-/// Parses a value of the annotation. The error is the remedy.
+/// Parses a duration on a command line, which may begin with whole days. The error is the remedy.
 pub fn parse(text: &str) -> Result<Duration, &'static str> {
+    let in_hours = match text.split_once('d') {
+        Some((days, rest)) => days.parse::<u32>().ok().map(|days| format!("{}h{rest}", u64::from(days) * 24)),
+        None => Some(text.to_owned()),
+    };
+    let parsed = in_hours.and_then(|text| parse_annotation(&text).ok());
+    parsed.ok_or("write a duration in the units d, h, m and s, such as 90m or 30d")
+}
+
+/// The annotation has no days, because an older manager would not delete such a cluster.
+fn parse_annotation(text: &str) -> Result<Duration, &'static str> {
     let parsed = crate::duration::parse(text).filter(|_| !text.is_empty());
     parsed.ok_or("write a duration in the units h, m and s, such as 90m or 48h")
 }
@@ -47,7 +57,7 @@ impl TimeToLive {
         let Some(text) = meta.annotations.as_ref().and_then(|all| all.get(DELETE_AFTER)) else {
             return Self::Unlimited;
         };
-        let time = match parse(text) {
+        let time = match parse_annotation(text) {
             Ok(Duration::ZERO) => return Self::Unlimited,
             Ok(time) => time,
             Err(remedy) => {

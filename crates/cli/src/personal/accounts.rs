@@ -1,6 +1,7 @@
 //! The requests to the workload cluster. A command that was interrupted can be repeated.
 
 use anyhow::{Context as _, Result, bail, ensure};
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Namespace, ServiceAccount};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, RoleBinding};
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
@@ -8,7 +9,7 @@ use kube::{Api, Client};
 use pki::SecretBytes;
 use serde_json::{Value, from_value, json};
 
-use super::grant::{ACCOUNTS, Grant, POD_SECURITY, binds, is_issued};
+use super::grant::{ACCOUNTS, EXPIRES, Grant, POD_SECURITY, binds, expiry, is_issued};
 use crate::management::kind;
 use crate::object::{name, text, uid};
 use crate::output;
@@ -23,7 +24,7 @@ impl Accounts {
         grant: &Grant,
         seconds: u32,
         revoke: &str,
-    ) -> Result<(SecretBytes, String)> {
+    ) -> Result<(SecretBytes, Timestamp)> {
         self.check_references(grant).await?;
         let bindings = self.bindings().await?;
         // If only the ServiceAccount was deleted, a new one would inherit its binding.
@@ -47,7 +48,26 @@ impl Accounts {
         let answer = self.api().create_subresource("token", holder, &PostParams::default(), &request).await;
         let answer: Value = answer.context("cannot request a token")?;
         let token = answer["status"]["token"].as_str().context("the answer has no token")?;
-        Ok((SecretBytes::new(token), text(&answer, "/status/expirationTimestamp").to_owned()))
+        let until =
+            text(&answer, "/status/expirationTimestamp").parse().context("the answer has no expiry")?;
+        self.record_expiry(account, until).await.context("cannot record the expiry")?;
+        Ok((SecretBytes::new(token), until))
+    }
+
+    /// An earlier token may last longer, also one that is issued at the same time.
+    async fn record_expiry(&self, mut account: Value, until: Timestamp) -> Result<()> {
+        while expiry(&account).is_some_and(|recorded| recorded < until) {
+            let version = &account["metadata"]["resourceVersion"];
+            let patch = Patch::Merge(
+                json!({"metadata": {"resourceVersion": version, "annotations": {EXPIRES: until}}}),
+            );
+            if unless(409, self.api().patch(name(&account), &PatchParams::default(), &patch).await)?.is_some()
+            {
+                break;
+            }
+            account = json!(self.api().get(name(&account)).await?);
+        }
+        Ok(())
     }
 
     /// Returns whether there was anything to revoke. The account goes first, because that ends its tokens.
@@ -64,9 +84,9 @@ impl Accounts {
         Ok(existed)
     }
 
-    pub async fn names(&self) -> Result<Vec<String>> {
+    pub async fn all(&self) -> Result<Vec<Value>> {
         let all = self.api().list(&ListParams::default()).await.context("cannot list serviceaccounts")?;
-        Ok(all.into_iter().filter_map(|it| it.metadata.name).filter(|it| it != "default").collect())
+        Ok(all.iter().map(|it| json!(it)).filter(|it| name(it) != "default").collect())
     }
 
     /// The bindings of both kinds, in all namespaces.

@@ -4,13 +4,16 @@ use std::fmt;
 
 use anyhow::{Result, ensure};
 use cluster_api::names::{LABEL_LIMIT, is_dns_label};
+use jiff::Timestamp;
 use serde_json::{Value, json};
 use workload::PERSONAL_ACCESS as ACCESS;
 
-use crate::object::{items, label, text};
+use crate::object::{items, label, name, text};
 
 /// The namespace of the ServiceAccounts.
 pub const ACCOUNTS: &str = "k0smotron-access";
+/// Annotation of such a ServiceAccount: when the last of its tokens expires, in RFC 3339. Kubernetes keeps no record of tokens.
+pub const EXPIRES: &str = "k0smotron.io/access-expires";
 pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 /// The API server issues no shorter tokens.
 const FEWEST_SECONDS: u32 = 600;
@@ -62,7 +65,7 @@ impl Grant {
     }
 
     pub fn account(&self, holder: &str) -> Value {
-        json!({"metadata": {"name": holder, "annotations": {ACCESS: self.to_string()}}})
+        json!({"metadata": {"name": holder, "annotations": {ACCESS: self.to_string(), EXPIRES: Timestamp::UNIX_EPOCH}}})
     }
 
     /// Rights belong to the account, so another role would also reach the tokens that it already has.
@@ -104,15 +107,24 @@ pub fn binds(binding: &Value, holder: &str) -> bool {
     })
 }
 
-pub fn table(holders: &[String], bindings: &[Value]) -> String {
-    let width = holders.iter().map(String::len).fold("NAME".len(), usize::max);
-    let mut lines = vec![format!("{:width$}   ROLES\n", "NAME")];
-    for holder in holders {
-        let own = bindings.iter().filter(|it| binds(it, holder));
+/// `None` for an account of an older plugin, whose tokens may last for any time.
+pub fn expiry(account: &Value) -> Option<Timestamp> {
+    account["metadata"]["annotations"][EXPIRES].as_str()?.parse().ok()
+}
+
+pub fn table(accounts: &[Value], bindings: &[Value], now: Timestamp) -> String {
+    let row = |account: &Value| {
+        let own = bindings.iter().filter(|it| binds(it, name(account)));
         let roles = own.map(|it| Grant::of(it).to_string()).collect::<Vec<_>>().join(", ");
-        lines.push(format!("{holder:width$}   {}\n", if roles.is_empty() { "<none>" } else { &roles }));
-    }
-    lines.concat()
+        let expires = match expiry(account) {
+            Some(at) if at > now => at.to_string(),
+            Some(_) => "expired".to_owned(),
+            None => "<unknown>".to_owned(),
+        };
+        vec![name(account).to_owned(), if roles.is_empty() { "<none>".to_owned() } else { roles }, expires]
+    };
+    let head = ["NAME", "ROLES", "EXPIRES"].map(str::to_owned).to_vec();
+    crate::output::table(std::iter::once(head).chain(accounts.iter().map(row)))
 }
 
 /// The holder names a ServiceAccount and is the value of a label. Other names are not converted, because two people

@@ -32,7 +32,7 @@ pub struct Request {
     /// Grant the role only in this namespace of the workload cluster
     #[arg(long = "in", value_name = "NAMESPACE", requires = "holder", value_parser = grant::namespace)]
     within: Option<String>,
-    /// How long it is valid; at least 10m
+    /// How long it is valid, such as 8h or 30d; at least 10m
     #[arg(long, default_value = "1h", requires = "holder", value_parser = grant::seconds)]
     ttl: u32,
     /// Call the context, cluster and user in the file so, to merge it with that of a cluster of the same name
@@ -75,16 +75,16 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     let cluster = Workload::reach(management, &options.name).await?;
     let command = |verb| management.command(verb, &options.name.to_string());
     let Some(holder) = &options.revoke else {
-        let (names, bindings) =
-            cluster.ask(async |accounts| tokio::try_join!(accounts.names(), accounts.bindings())).await?;
-        if names.is_empty() {
+        let (holders, bindings) =
+            cluster.ask(async |accounts| tokio::try_join!(accounts.all(), accounts.bindings())).await?;
+        if holders.is_empty() {
             output::note(&format!(
                 "There are no personal kubeconfigs; `{} --for NAME` issues one.",
                 command("kubeconfig")
             ));
             return Ok(());
         }
-        return output::result(&output::printable(&grant::table(&names, &bindings)));
+        return output::result(&grant::table(&holders, &bindings, reconcile::clock::now()));
     };
     // A misspelt name must not look like a success.
     let existed = cluster.ask(async |accounts| accounts.revoke(holder).await).await?;

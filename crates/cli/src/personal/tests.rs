@@ -3,13 +3,23 @@
 use clap::Parser as _;
 use pki::{Credentials, Kubeconfig, SecretBytes};
 use proptest::prelude::*;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::file;
-use super::grant::{ACCOUNTS, Grant, holder, is_issued, seconds, table};
+use super::grant::{ACCOUNTS, EXPIRES, Grant, holder, is_issued, seconds, table};
 
 fn grant(role: &str, namespace: Option<&str>) -> Grant {
     Grant { role: role.into(), namespace: namespace.map(str::to_owned) }
+}
+
+/// The table on 1 January 2026, of accounts with these names and expiries.
+fn listed(accounts: &[(&str, &str)], bindings: &[Value]) -> String {
+    let account = |(name, expires): &(&str, &str)| json!({"metadata": {"name": name, "annotations": {EXPIRES: expires}}});
+    table(
+        &accounts.iter().map(account).collect::<Vec<_>>(),
+        bindings,
+        "2026-01-01T00:00:00Z".parse().unwrap(),
+    )
 }
 
 #[test]
@@ -29,8 +39,12 @@ fn a_forgotten_or_empty_flag_never_gives_more_than_was_meant() {
 
 #[test]
 fn a_token_lasts_as_long_as_kubernetes_allows() {
-    let parsed = ["10m", "9m59s", "0", "1200000h", "1d"].map(|it| seconds(it).ok());
-    assert_eq!(parsed, [Some(600), None, None, None, None]);
+    let parsed = ["10m", "9m59s", "0", "1200000h", "30d", "1d12h", "1.5d", "d", "1h1d", "-1d", "4294967295d"]
+        .map(|it| seconds(it).ok());
+    assert_eq!(
+        parsed,
+        [Some(600), None, None, None, Some(2_592_000), Some(129_600), None, None, None, None, None]
+    );
 }
 
 #[test]
@@ -57,7 +71,9 @@ fn a_stored_account_is_renewed_only_with_its_own_role() {
         [(grant("edit", Some("a")), "edit in a"), (grant("view", None), "view in all namespaces")]
     {
         let account = json!({"metadata": {"name": "alice", "annotations": {"k0smotron.io/access": stored}}});
-        assert_eq!(own.account("alice"), account);
+        let mut new = account.clone();
+        new["metadata"]["annotations"]["k0smotron.io/access-expires"] = json!("1970-01-01T00:00:00Z");
+        assert_eq!(own.account("alice"), new);
         own.check_account(&account, "").unwrap();
         assert!(own.check_account(&json!({}), "").is_err());
         for other in [grant("edit", Some("b")), grant("view", Some("a"))] {
@@ -77,8 +93,12 @@ fn bindings_of_others_are_listed_but_not_revoked() {
         grant("view", None).binding("carol"),
     ];
     assert_eq!(
-        table(&["alice".into(), "bob".into()], &bindings),
-        "NAME    ROLES\nalice   edit in a, debug in all namespaces\nbob     <none>\n"
+        listed(&[("alice", "2026-01-31T00:00:00Z"), ("bob", "2025-12-31T00:00:00Z")], &bindings),
+        "\
+NAME    ROLES                                EXPIRES
+alice   edit in a, debug in all namespaces   2026-01-31T00:00:00Z
+bob     <none>                               expired
+"
     );
     assert_eq!(bindings.map(|it| is_issued(&it, "alice")), [true, false, false, false]);
 }
@@ -86,7 +106,9 @@ fn bindings_of_others_are_listed_but_not_revoked() {
 #[test]
 fn the_name_of_a_role_cannot_forge_a_row() {
     let bindings = [grant("view\nbob\r", None).binding("alice")];
-    assert_eq!(table(&["alice".into()], &bindings), "NAME    ROLES\nalice   view bob  in all namespaces\n");
+    let expected =
+        "NAME    ROLES                         EXPIRES\nalice   view bob  in all namespaces   <unknown>\n";
+    assert_eq!(listed(&[("alice", "")], &bindings), expected);
 }
 
 #[test]

@@ -177,7 +177,7 @@ pub(super) mod tests {
             (&format!("--workers 1 {}", "a".repeat(46)), "45 characters"),
             ("My.Cluster", "lower-case"),
             ("--load app.tar", "--workers 1"),
-            ("--ttl 2d", "48h"),
+            ("--ttl 2w", "30d"),
             ("--version latest", "--version"),
             ("--restricted --version v1.35.7+k0s.0", "--restricted"),
         ] {
