@@ -17,11 +17,12 @@ pub const CONDITIONS: [&str; 2] = [backup_ready::TYPE, ready_to_move::TYPE];
 const NEWEST: usize = 3;
 
 pub fn add(gathered: &Gathered, mut cluster: Part) -> Part {
-    let referred =
-        gathered.cluster.as_ref().and_then(|it| gathered.index().referred(&it["spec"]["controlPlaneRef"]));
-    let control_plane = referred.or(gathered.hosted.as_ref()).unwrap_or(&Value::Null);
-    let wants_to_move = (control_plane["spec"]["hibernate"] == true).then_some(ready_to_move::TYPE);
-    for type_ in [backup_ready::TYPE, restoring::TYPE].into_iter().chain(wants_to_move) {
+    let control_plane = gathered.control_plane().unwrap_or(&Value::Null);
+    // Most clusters sleep without a move ahead, but the final Snapshot matters to all.
+    let saves = control_plane["spec"]["hibernate"] == true
+        && condition(control_plane, ready_to_move::TYPE)["reason"] != ready_to_move::NOT_PREPARED.name;
+    for type_ in [backup_ready::TYPE, restoring::TYPE].into_iter().chain(saves.then_some(ready_to_move::TYPE))
+    {
         let shown = condition(control_plane, type_);
         let reason = text(shown, "/reason");
         if shown["status"] == "False" && reason != restoring::RESTORED.name

@@ -42,6 +42,13 @@ impl Gathered {
         self.others.iter().filter(move |it| it["kind"] == kind)
     }
 
+    /// The control plane that the Cluster of Cluster API names, or else the `k0smotron.io` Cluster.
+    pub fn control_plane(&self) -> Option<&Value> {
+        let reference = self.cluster.as_ref().map_or(&Value::Null, |it| &it["spec"]["controlPlaneRef"]);
+        let is_referred = |it: &&Value| it["kind"] == reference["kind"] && reference["name"] == name(it);
+        self.others.iter().find(is_referred).or(self.hosted.as_ref())
+    }
+
     pub fn index(&self) -> Index<'_> {
         Index(self.others.iter().map(|it| ((text(it, "/kind"), name(it)), it)).collect())
     }

@@ -21,7 +21,9 @@ use reconcile::clock;
 use crate::find::Target;
 use crate::management::Management;
 use crate::output;
+pub use gather::Gathered;
 use tree::Report;
+pub use why::{Finding, NOT_RECONCILED};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -63,6 +65,13 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
 
 async fn report(management: &Management, target: &Target) -> Result<Report> {
     Ok(tree::of(&gather::gather(management, target).await?))
+}
+
+/// The finding that explains most. Without a fault, it is one about backups, or a remark.
+pub fn main_finding(gathered: &Gathered) -> Option<Finding> {
+    let report = tree::of(gathered);
+    let certain = report.cluster.all_findings().into_iter().filter(|it| it.rank < rank::Rank::Doubt);
+    certain.min_by_key(|it| (!it.is_main, it.order())).cloned()
 }
 
 /// The description of a hosted control plane, in a form that changes only when the cluster does.

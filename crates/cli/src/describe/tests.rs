@@ -90,6 +90,34 @@ fn a_remedy_in_the_spec_of_a_generated_cluster_names_the_object_to_edit() {
 }
 
 #[test]
+fn a_sleeping_cluster_names_the_way_to_wake_it_and_no_obstacle_to_a_move() {
+    let with = |topology: Value, ready_to_move: &str| {
+        let conditions =
+            ["Available False Hibernated", "ControlPlaneFunctional False Hibernated", ready_to_move];
+        let asleep =
+            |version, kind| object(version, kind, "shop", &conditions, json!({"spec": {"hibernate": true}}));
+        let spec = json!({"controlPlaneRef": {"kind": "K0smotronControlPlane", "name": "shop"}, "topology": topology});
+        shown(&Gathered {
+            cluster: Some(core("Cluster", "shop", &[], json!({"spec": spec}))),
+            hosted: Some(asleep("k0smotron.io/v1beta2", "Cluster")),
+            others: vec![asleep("controlplane.cluster.x-k8s.io/v1beta2", "K0smotronControlPlane")],
+            ..Gathered::default()
+        })
+    };
+    let text = with(Value::Null, "ReadyToMove False NotPrepared label the Secrets");
+    assert_eq!(text.matches("kubectl k0smotron wake").count(), 1, "{text}");
+    assert!(
+        text.contains("Change the spec in K0smotronControlPlane shop,") && !text.contains("NotPrepared"),
+        "{text}"
+    );
+    let text = with(json!({"version": "v1.36.3"}), "ReadyToMove False NoFinalSnapshot it has failed");
+    assert!(
+        text.contains("Change the spec in the topology of Cluster shop,") && text.contains("it has failed"),
+        "{text}"
+    );
+}
+
+#[test]
 fn without_the_pods_the_cause_is_told_in_the_words_of_the_manager() {
     let gathered =
         Gathered { others: Vec::new(), unreadable: vec!["cannot list pods".into()], ..without_room() };

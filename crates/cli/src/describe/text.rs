@@ -25,7 +25,7 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
         Later { is_due: report.cluster.all_findings().iter().any(|it| it.is_main), lines: Vec::new() };
     part(&report.cluster, ("", ""), now, &mut lines, &mut later);
     lines.extend(later.lines);
-    lines.extend(report.cluster.parts.iter().find_map(where_to_edit).map(|it| (it, None)));
+    lines.extend(where_to_edit(report).map(|it| (it, None)));
     if let Some((end, now)) = report.deleted_at.zip(now) {
         let when =
             if end > now { format!("in {}", roughly(end.duration_since(now))) } else { "now".to_owned() };
@@ -40,16 +40,21 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
     lines.iter().map(text).collect()
 }
 
-/// Findings name fields of the `k0smotron.io` Cluster, which a K0smotronControlPlane overwrites.
-fn where_to_edit(control_plane: &Part) -> Option<String> {
-    let names_field = |it: &Finding| it.reason != "Paused" && it.remedy.contains("spec.");
-    let mut findings = control_plane.parts.iter().flat_map(Part::all_findings);
-    (control_plane.kind == "K0smotronControlPlane" && findings.any(names_field)).then(|| {
-        format!(
-            "Change the spec in K0smotronControlPlane {}, or in the Cluster's topology if a ClusterClass sets \
-             that field. Edits to the Cluster.k0smotron.io are reverted.",
-            control_plane.name
-        )
+/// Findings name fields of the `k0smotron.io` Cluster, which a K0smotronControlPlane overwrites, and a class that in turn.
+fn where_to_edit(report: &Report) -> Option<String> {
+    let control_plane = report.cluster.parts.iter().find(|it| it.kind == "K0smotronControlPlane")?;
+    let names_field =
+        |it: &Finding| it.reason == "Hibernated" || (it.reason != "Paused" && it.remedy.contains("spec."));
+    let (cluster, name) = (&report.cluster.name, &control_plane.name);
+    control_plane.parts.iter().flat_map(Part::all_findings).any(names_field).then(|| {
+        if report.has_class {
+            format!(
+                "Change the spec in the topology of Cluster {cluster}, or in K0smotronControlPlane {name} if the \
+                 ClusterClass does not set that field. Edits to the Cluster.k0smotron.io are reverted."
+            )
+        } else {
+            format!("Change the spec in K0smotronControlPlane {name}, because edits to the Cluster.k0smotron.io are reverted.")
+        }
     })
 }
 

@@ -21,6 +21,9 @@ pub struct Report {
     /// The end of its time to live.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted_at: Option<Timestamp>,
+    /// Whether the cluster is made from a ClusterClass.
+    #[serde(skip)]
+    pub has_class: bool,
     /// Why parts may be missing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<String>,
@@ -102,7 +105,8 @@ pub fn of(gathered: &Gathered) -> Report {
     };
     causes::choose(&mut cluster);
     let cluster = super::backups::add(gathered, cluster);
-    Report { cluster, deleted_at, unreadable: gathered.unreadable.clone() }
+    let has_class = gathered.cluster.as_ref().is_some_and(|it| it["spec"]["topology"].is_object());
+    Report { cluster, deleted_at, has_class, unreadable: gathered.unreadable.clone() }
 }
 
 fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {

@@ -23,9 +23,11 @@ const OF_COMPONENTS: [&str; 2] = ["SchedulerHealthy", "ControllerManagerHealthy"
 const BY_CLUSTER_API: &str = "The object's controller continues by itself once this is resolved.";
 const DRAIN_BLOCKED: &str =
     "If this lasts, let enough of these pods run on other Nodes, or relax their PodDisruptionBudget.";
+/// The command finds the object whose edit is not reverted.
+const TO_WAKE: &str = "To wake the cluster, run `kubectl k0smotron wake NAME`.";
 
 /// The status of an object of ours lags behind its spec.
-const NOT_RECONCILED: Reason = Reason::new(
+pub const NOT_RECONCILED: Reason = Reason::new(
     "NotReconciled",
     "No manager has reported on the present spec.",
     "A manager that runs does so within seconds.",
@@ -65,9 +67,10 @@ impl Finding {
         }
     }
 
-    /// The lowest explains most. A rollout stops because of another failure.
+    /// The lowest explains most. A rollout stops because of another failure, and a hibernation is no fault.
     pub fn order(&self) -> (Rank, bool) {
-        (self.rank, self.reason.starts_with("Rollout") && self.rank == Rank::Failure)
+        let is_halt = self.reason.starts_with("Rollout") && self.rank == Rank::Failure;
+        (self.rank, is_halt || self.reason == up_to_date::HIBERNATED)
     }
 
     fn is_cause(&self) -> bool {
@@ -82,6 +85,9 @@ impl Finding {
 /// `below` has the findings of the parts of this object.
 pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
     let (mut own, summaries) = of_conditions(object);
+    if object["spec"]["hibernate"] == true {
+        own.iter_mut().filter(|it| it.reason == up_to_date::HIBERNATED).for_each(|it| it.remedy = TO_WAKE);
+    }
     // A K0smotronControlPlane also repeats the remarks of its Cluster.
     own.retain(|it| !below.iter().any(|other| other.reason == it.reason && other.why == it.why));
     let below: Vec<_> = below.iter().copied().filter(|it| it.is_cause()).collect();
