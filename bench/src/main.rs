@@ -12,6 +12,7 @@ mod http_get;
 mod isolate;
 mod jump_host;
 mod kamaji;
+mod list;
 mod machines;
 mod manager;
 mod oversized;
@@ -70,6 +71,8 @@ enum Command {
     Rewrite(rewrite::Args),
     /// Measures `kubectl k0smotron preflight` and the take-over of many hosted clusters from the Go implementation
     Takeover(takeover::Args),
+    /// Compares `kubectl k0smotron list` with `kubectl get` of the same kinds
+    List(list::Args),
 }
 
 #[tokio::main]
@@ -88,6 +91,7 @@ async fn main() -> Result<()> {
         Command::Machines(args) => Box::pin(machines::run(args)).await,
         Command::JumpHost(args) => Box::pin(jump_host::run(args)).await,
         Command::Takeover(args) => Box::pin(takeover::run(args)).await,
+        Command::List(args) => Box::pin(list::run(args)).await,
         Command::Topology(args) => Box::pin(topology::run(args)).await,
         Command::Oversized(args) => Box::pin(oversized::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,

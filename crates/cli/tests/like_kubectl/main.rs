@@ -1,5 +1,6 @@
 //! With the same kubeconfig and variables, the plugin and kubectl reach a real API server by the same route.
 
+mod fleet;
 mod proxy;
 mod yaml;
 
