@@ -3805,6 +3805,18 @@ spec:
       name: Paused
       priority: 10
       type: string
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -6807,7 +6819,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -7097,7 +7111,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -10499,7 +10515,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -10724,7 +10742,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -14382,7 +14402,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -14672,7 +14694,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:
@@ -17864,7 +17888,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -18089,7 +18115,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:
@@ -18535,6 +18563,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -21540,7 +21580,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -21830,7 +21872,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -22582,6 +22626,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -22936,6 +22986,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     deprecated: true
     deprecationWarning: k0smotron.io/v1beta1 Cluster is deprecated; use v1beta2
     name: v1beta1
@@ -25456,7 +25518,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -25681,7 +25745,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -26149,6 +26215,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -28077,6 +28149,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -28163,6 +28236,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -28242,6 +28316,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -28942,6 +29017,64 @@ spec:
   paramRef:
     selector: {}
     parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-lent-hosts-control-plane
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - infrastructure.cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - remotemachines
+      - pooledremotemachines
+      operations:
+      - UPDATE
+      scope: Namespaced
+  matchConditions:
+  - name: unblocks
+    expression: >-
+      oldObject.metadata.?annotations[?'clusterctl.cluster.x-k8s.io/block-move'].hasValue() && !object.metadata.?annotations[?'clusterctl.cluster.x-k8s.io/block-move'].hasValue()
+  validations:
+  - expression: >-
+      dyn(oldObject).spec.?poolNamespace.orValue(request.namespace) ==
+      request.namespace && !object.metadata.?annotations[?'k0smotron.io/loan'].hasValue()
+    message: >-
+      the host is lent from one namespace to another, and moving one of them would
+      have it wiped or stranded; first replace the Machine with one whose pool is in its
+      own namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-lent-hosts-control-plane
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  policyName: k0smotron-lent-hosts-control-plane
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -32,6 +32,193 @@ metadata:
     app.kubernetes.io/part-of: k0smotron
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
+  name: poolgrants.infrastructure.cluster.x-k8s.io
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-infrastructure
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
+  group: infrastructure.cluster.x-k8s.io
+  names:
+    categories:
+    - cluster-api
+    - k0smotron
+    kind: PoolGrant
+    listKind: PoolGrantList
+    plural: poolgrants
+    singular: poolgrant
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.pool
+      name: Pool
+      type: string
+    - jsonPath: .spec.namespace
+      name: For
+      type: string
+    - jsonPath: .spec.limit
+      name: Limit
+      type: integer
+    - jsonPath: .spec.usedHosts
+      name: Used Hosts
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1beta2
+    schema:
+      openAPIV3Schema:
+        description: >-
+          Lets the RemoteMachines of another namespace take hosts from a pool of this
+          namespace.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: >-
+              Which namespace may take how many hosts of which pool. A change or a deletion
+              affects only new reservations.
+            properties:
+              limit:
+                description: |-
+                  How many hosts that namespace may have. Hosts that it has used last count too, unless they are paused, and it
+                  gets those again before others. Of several grants for the same pool and namespace, the one with the highest limit applies.
+                format: int32
+                minimum: 0.0
+                type: integer
+              namespace:
+                description: >-
+                  The namespace that may take hosts. Its RemoteMachines name the namespace of
+                  this grant in `spec.poolNamespace`.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                type: string
+              pool:
+                description: The `spec.pool` of PooledRemoteMachines in the namespace of this grant.
+                minLength: 1
+                type: string
+              usedHosts:
+                description: |-
+                  Whether used hosts pass between namespaces. A team is root on its hosts, and can leave things that no cleanup
+                  finds. `Keep` (default): a used host stays with its namespace until it gets the annotation
+                  `k0smotron.io/mark-reinstalled: "true"`. `PassOn`: cleaned hosts pass between all namespaces whose grants have
+                  this value.
+                enum:
+                - Keep
+                - PassOn
+                type: string
+            required:
+            - pool
+            - namespace
+            - limit
+            type: object
+        type: object
+    served: true
+    storage: true
+  - additionalPrinterColumns:
+    - jsonPath: .spec.pool
+      name: Pool
+      type: string
+    - jsonPath: .spec.namespace
+      name: For
+      type: string
+    - jsonPath: .spec.limit
+      name: Limit
+      type: integer
+    - jsonPath: .spec.usedHosts
+      name: Used Hosts
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: infrastructure.cluster.x-k8s.io/v1beta1 PoolGrant is deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: >-
+          Lets the RemoteMachines of another namespace take hosts from a pool of this
+          namespace.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: >-
+              Which namespace may take how many hosts of which pool. A change or a deletion
+              affects only new reservations.
+            properties:
+              limit:
+                description: |-
+                  How many hosts that namespace may have. Hosts that it has used last count too, unless they are paused, and it
+                  gets those again before others. Of several grants for the same pool and namespace, the one with the highest limit applies.
+                format: int32
+                minimum: 0.0
+                type: integer
+              namespace:
+                description: >-
+                  The namespace that may take hosts. Its RemoteMachines name the namespace of
+                  this grant in `spec.poolNamespace`.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                type: string
+              pool:
+                description: The `spec.pool` of PooledRemoteMachines in the namespace of this grant.
+                minLength: 1
+                type: string
+              usedHosts:
+                description: |-
+                  Whether used hosts pass between namespaces. A team is root on its hosts, and can leave things that no cleanup
+                  finds. `Keep` (default): a used host stays with its namespace until it gets the annotation
+                  `k0smotron.io/mark-reinstalled: "true"`. `PassOn`: cleaned hosts pass between all namespaces whose grants have
+                  this value.
+                enum:
+                - Keep
+                - PassOn
+                type: string
+            required:
+            - pool
+            - namespace
+            - limit
+            type: object
+        type: object
+    served: true
+    storage: false
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  labels:
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
+    cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io/move: ""
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: crd
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
   name: pooledremotemachines.infrastructure.cluster.x-k8s.io
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -78,6 +265,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -116,7 +309,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -291,9 +484,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs
@@ -415,6 +608,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     deprecated: true
     deprecationWarning: >-
       infrastructure.cluster.x-k8s.io/v1beta1 PooledRemoteMachine is deprecated; use
@@ -457,7 +656,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -632,9 +831,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs
@@ -1441,8 +1640,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22
@@ -7498,8 +7704,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22
@@ -11869,7 +12082,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.
@@ -17647,7 +17864,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.
@@ -21955,6 +22176,7 @@ rules:
   resources:
   - remotemachines
   - pooledremotemachines
+  - poolgrants
   verbs:
   - get
   - list
@@ -22004,6 +22226,7 @@ rules:
   - get
   - patch
   resourceNames:
+  - poolgrants.infrastructure.cluster.x-k8s.io
   - pooledremotemachines.infrastructure.cluster.x-k8s.io
   - remoteclusters.infrastructure.cluster.x-k8s.io
   - remoteclustertemplates.infrastructure.cluster.x-k8s.io
@@ -22016,6 +22239,7 @@ rules:
   verbs:
   - patch
   resourceNames:
+  - poolgrants.infrastructure.cluster.x-k8s.io
   - pooledremotemachines.infrastructure.cluster.x-k8s.io
   - remoteclusters.infrastructure.cluster.x-k8s.io
   - remoteclustertemplates.infrastructure.cluster.x-k8s.io
@@ -22031,6 +22255,14 @@ rules:
   - patch
   resourceNames:
   - k0smotron-validating-webhook-configuration-infrastructure
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - poolgrants
+  verbs:
+  - get
+  - list
+  - patch
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
@@ -22091,6 +22323,13 @@ rules:
   - validatingadmissionpolicybindings
   verbs:
   - get
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - poolgrants
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:

@@ -49,6 +49,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -3054,7 +3066,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -3344,7 +3358,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -4096,6 +4112,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -4450,6 +4472,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     deprecated: true
     deprecationWarning: k0smotron.io/v1beta1 Cluster is deprecated; use v1beta2
     name: v1beta1
@@ -6970,7 +7004,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -7195,7 +7231,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -7663,6 +7701,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:

@@ -61,6 +61,18 @@ spec:
       name: Paused
       priority: 10
       type: string
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -3063,7 +3075,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -3353,7 +3367,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -6755,7 +6771,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -6980,7 +6998,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:

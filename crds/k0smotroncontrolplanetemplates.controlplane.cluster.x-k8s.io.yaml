@@ -3068,7 +3068,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -3358,7 +3360,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:
@@ -6550,7 +6554,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -6775,7 +6781,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:

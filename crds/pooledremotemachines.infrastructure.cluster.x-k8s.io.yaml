@@ -51,6 +51,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -89,7 +95,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -264,9 +270,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs
@@ -388,6 +394,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     deprecated: true
     deprecationWarning: >-
       infrastructure.cluster.x-k8s.io/v1beta1 PooledRemoteMachine is deprecated; use
@@ -430,7 +442,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -605,9 +617,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs

@@ -196,8 +196,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22
@@ -6253,8 +6260,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22

@@ -95,7 +95,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.
@@ -5873,7 +5877,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.

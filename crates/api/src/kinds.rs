@@ -19,6 +19,7 @@ use crate::{
     conversion::{Former, Part},
     hosted::{HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus},
     join_token_request::{JoinTokenRequestSpec, JoinTokenRequestStatus},
+    pool_grant::PoolGrantSpec,
     pooled_remote_machine::{PooledRemoteMachineSpec, PooledRemoteMachineStatus},
     reasons::control_plane::available,
     remote_cluster::{RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplateSpec},
@@ -263,6 +264,25 @@ pub const KINDS: &[Kind] = &[
         ..CONTROL_PLANE
     },
     Kind {
+        kind: "PoolGrant",
+        plural: "poolgrants",
+        description: "Lets the RemoteMachines of another namespace take hosts from a pool of this namespace.",
+        status: false,
+        always_moved: true,
+        hub: hub(
+            schema::structural::<PoolGrantSpec>,
+            None,
+            &[
+                column("Pool", "string", ".spec.pool"),
+                column("For", "string", ".spec.namespace"),
+                column("Limit", "integer", ".spec.limit"),
+                column("Used Hosts", "string", ".spec.usedHosts"),
+                AGE,
+            ],
+        ),
+        ..INFRASTRUCTURE
+    },
+    Kind {
         kind: "PooledRemoteMachine",
         plural: "pooledremotemachines",
         former: &[("spec.machine", Part::RemoteHost)],
@@ -278,6 +298,8 @@ pub const KINDS: &[Kind] = &[
                 column("Pool", "string", ".spec.pool"),
                 column("Clean", "string", ".status.conditions[?(@.type=='Clean')].status"),
                 AGE,
+                column("State", "string", ".status.conditions[?(@.type=='Ready')].reason"),
+                column("Used By", "string", r".metadata.annotations['k0smotron\.io/last-namespace']"),
             ],
         ),
         ..INFRASTRUCTURE
@@ -470,6 +492,11 @@ impl Kind {
     /// Name of the CRD, and of its file.
     pub fn crd_name(&self) -> String {
         format!("{}.{}", self.plural, self.group)
+    }
+
+    /// Whether the Go implementation has this kind too.
+    pub fn is_known_to_go(&self) -> bool {
+        !matches!(self.kind, "PoolGrant" | "Snapshot")
     }
 
     /// Whether the stand-alone installation contains it.

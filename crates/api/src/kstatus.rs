@@ -169,6 +169,7 @@ pub const REMOTE_MACHINE: Summary = {
 /// Not the kinds that our controllers leave alone while they have no owner or another manager: nobody would remove it.
 pub(crate) fn add_default(kind: &Kind, schema: &mut Value) {
     if kind.template
+        || !kind.status
         || ["RemoteCluster", "RemoteMachine", "K0sControllerConfig", "K0sWorkerConfig"].contains(&kind.kind)
     {
         return;

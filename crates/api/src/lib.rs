@@ -32,7 +32,7 @@ use helpers::{decode, duration, free_form, image, schedule, sensitive, size, siz
 pub use bootstrap::{controller_config, legacy_jinja, worker_config};
 pub use common::{backup, health, records, restore, security, shared, time_to_live};
 pub use helpers::{auxiliary_pod, quantity};
-pub use infrastructure::{first_answer, pooled_remote_machine, remote_cluster, remote_machine};
+pub use infrastructure::{first_answer, pool_grant, pooled_remote_machine, remote_cluster, remote_machine};
 pub use k0smotron::{hosted, join_token_request, quorum, snapshot};
 
 pub use control_plane::{
@@ -44,6 +44,7 @@ pub use free_form::FreeForm;
 pub use hosted::{HostedCluster, HostedClusterStatus, HostedControlPlaneSpec};
 pub use image::Image;
 pub use join_token_request::{JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
+pub use pool_grant::PoolGrant;
 pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineStatus};
 pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterTemplate};
 pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineTemplate};

@@ -14,6 +14,8 @@ pub const FEATURES: &[&str] = &[
     "spec.persistence.maxSize",
     "spec.storage.etcd.persistence.maxSize",
     "spec.podSecurity",
+    "spec.poolNamespace",
+    "k0smotron.io/loan",
     // Backups and restores in a hosting cluster.
     "spec.backup+spec.remoteHostCluster.kubeconfigRef",
     "spec.restore+spec.remoteHostCluster.kubeconfigRef",

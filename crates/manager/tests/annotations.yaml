@@ -7,23 +7,23 @@ sections:
     place: Annotation on a standalone `k0smotron.io` Cluster, or on a Cluster API Cluster with a k0smotron control plane
     value: a duration such as `8h`
     effect: >-
-      Deletes the cluster when its [time to live](../kubectl-k0smotron.md#time-to-live) is over.
+      Deletes the cluster when its [time to live](plugin.md#time-to-live) is over.
       The time counts from creation; an edit to a time that has passed is refused.
   - name: k0smotron.io/deletion-protection
     place: Label on a standalone `k0smotron.io` Cluster, a Cluster API Cluster, a k0smotron control plane, or a single object
     value: '`"true"`, or any other value but `"false"`, which exempts one part of a protected cluster'
-    effect: The API server [refuses to delete](../deletion-protection.md) the object. On a Cluster or a control plane, it covers the cluster's parts and namespace too.
+    effect: The API server [refuses to delete](../operate/gitops.md#deletion-protection) the object. On a Cluster or a control plane, it covers the cluster's parts and namespace too.
   - name: k0smotron.io/size
     place: Annotation on a Cluster API Cluster of a shipped class with a hosted control plane
     value: "`small`, `medium` or `large`"
-    effect: Gives the control plane and etcd pods the [requests](../sizing.md#requests) of that size. A change restarts them.
+    effect: Gives the control plane and etcd pods the [requests](../hosted/sizing.md#requests) of that size. A change restarts them.
   - name: k0smotron.io/external-address
     place: Annotation on a Cluster API Cluster with a K0smotronControlPlane
     value: a DNS name or an IP address
     effect: Serves as `spec.externalAddress` if that is empty. A change restarts the control plane.
   - name: k0smotron.io/encryption-keys
     place: Annotation on a control plane pod, a Machine or its bootstrap Secret
-    value: the names of the [encryption keys](../encryption.md) that it got
+    value: the names of the [encryption keys](../operate/keys.md#encrypting-secrets) that it got
     effect: >-
       Set by the manager. Set it to `identity` only on an adopted Machine, to confirm that its API server has no
       `encryption-provider-config`.
@@ -38,19 +38,19 @@ sections:
   - name: k0smotron.io/allow-unsafe-update
     place: Annotation on a K0sControlPlane, a worker's Machine or a `k0smotron.io` Cluster
     value: the target k0s version; for hosted etcd, the tag of its new image
-    effect: Begins an update that is [held back](../cluster-upgrades.md#updates-that-are-held-back). **k0s or etcd may not start again.**
+    effect: Begins an update that is [held back](../operate/upgrade-clusters.md#updates-that-are-held-back). **k0s or etcd may not start again.**
   - name: k0smotron.io/legacy-jinja
     place: Annotation on a Cluster API Cluster
     value: "`true`"
-    effect: New hosts whose bootstrap data has a Jinja tag wait until you [adapt it and remove this annotation](../bootstrap-data.md#jinja).
+    effect: New hosts whose bootstrap data has a Jinja tag wait until you [adapt it and remove this annotation](../machines/bootstrap.md#jinja).
   - name: k0smotron.io/shell-arguments
     place: Annotation on a Cluster API Cluster; a take-over from Go sets it
     value: "`true` or `false`"
-    effect: A [shell reads](../take-over-machines.md#arguments) `args` and `downloadURL` on new hosts, unless `shellExpansion` is `false`.
+    effect: A [shell reads](../install/from-go.md#arguments) `args` and `downloadURL` on new hosts, unless `shellExpansion` is `false`.
   - name: k0smotron.io/take-over-now
     place: Annotation on a K0sControlPlane
     value: "`true`"
-    effect: Takes it over from Go [in the middle of a change](../take-over-machines.md#a-change-under-way), and finishes that change.
+    effect: Takes it over from Go [in the middle of a change](../install/from-go.md#a-change-under-way), and finishes that change.
   - name: cluster.x-k8s.io/paused
     place: Annotation on any object that k0smotron reconciles
     value: any
@@ -59,21 +59,21 @@ sections:
     place: Annotation on the object that the condition `Paused` names
     value: the features shown in that message
     effect: >-
-      After a [rollback](../upgrade.md#rolling-back), lets the manager work without these features. **It undoes what they have set up.**
+      After a [rollback](../install/upgrade.md#rolling-back), lets the manager work without these features. **It undoes what they have set up.**
       A manager that records a new feature there removes the annotation.
   - name: cluster.x-k8s.io/watch-filter
     place: Label on any object that k0smotron reconciles
     value: a manager's `--watch-filter`
     effect: A manager with that [flag](flags.md) handles only objects with a matching label.
   - name: cluster.x-k8s.io/cluster-name
-    place: Label on a Secret that you supply, such as a [CA](../certificates.md)
+    place: Label on a Secret that you supply, such as a [CA](../operate/keys.md)
     value: the cluster's name
     effect: The manager watches Secrets with this label. It reads other Secrets only when it needs them.
   - name: cluster.x-k8s.io/managed-by
     place: Annotation on an infrastructure cluster, such as an AWSCluster or a RemoteCluster
     value: "`k0smotron`, or the name of another manager"
     effect: >-
-      The infrastructure provider leaves the object alone. With `k0smotron`, a [K0smotronControlPlane](../hosted-cluster-api.md) marks it
+      The infrastructure provider leaves the object alone. With `k0smotron`, a [K0smotronControlPlane](../hosted/README.md#with-cluster-api) marks it
       as provisioned once the API has an address.
 - title: Hosted control planes
   intro: >-
@@ -86,17 +86,17 @@ sections:
     effect: >-
       Restarts the control plane pods, or the etcd pods if the value starts with `etcd/`. Removing the annotation restarts
       those pods again, and switching between the two forms restarts both sets. The restart waits for the
-      [rollout window](../availability.md). **With sqlite on an emptyDir, a restart loses all data.**
+      [rollout window](../hosted/availability.md). **A cluster with a time to live and sqlite on an emptyDir loses all its data.**
   - name: k0smotron.io/tuned
     place: *hosted
     value: '`"true"`; any other value means no'
     effect: >-
-      Selects the [tuned start script](../sizing.md#tuning) when the pods next get a new template. The manager sets it on new clusters
+      Selects the [tuned start script](../hosted/sizing.md#tuning) when the pods next get a new template. The manager sets it on new clusters
       to which it gives shared binaries.
   - name: k0smotron.io/check-endpoint
     place: Annotation on a `k0smotron.io` Cluster, a K0smotronControlPlane or a K0sControlPlane
     value: '`"false"`'
-    effect: Turns off the [check of its published address](../health.md#the-published-address).
+    effect: Turns off the [check of its published address](../operate/monitoring.md#the-published-address).
   - name: k0smotron.io/replace-etcd-member
     place: *hosted
     value: an etcd pod name or member ID
@@ -107,7 +107,7 @@ sections:
     place: Annotation on a `k0smotron.io` Cluster, also one that a K0smotronControlPlane owns
     value: the value of `status.etcd.recovery.confirmation`
     effect: >-
-      [Restarts an etcd without a quorum](../lost.md#a-hosted-etcd-has-lost-its-quorum) from its most advanced member, and then
+      [Restarts an etcd without a quorum](../recover/README.md#a-hosted-etcd-has-lost-its-quorum) from its most advanced member, and then
       **deletes the other members' PVCs**. The value applies to this loss only.
   - name: k0smotron.io/reuse-volumes
     place: *hosted
@@ -117,37 +117,37 @@ sections:
     place: Annotation on a generated CA Secret of a hosted control plane
     value: *true
     effect: >-
-      Copies the [CAs for kept PVCs](../storage.md#the-cas-of-kept-data) now, and not only at its next rollout or deletion. The manager
+      Copies the [CAs for kept PVCs](../hosted/storage.md#the-cas-of-kept-data) now, and not only at its next rollout or deletion. The manager
       sets it on the CAs that it generates.
   - name: k0smotron.io/start-empty
     place: *hosted
     value: the token shown in the `DataMissing` message
     effect: >-
-      **Gives up the [lost data](../storage.md#lost-data)** and starts the cluster empty. The token applies to this loss only. The
+      **Gives up the [lost data](../hosted/storage.md#lost-data)** and starts the cluster empty. The token applies to this loss only. The
       manager removes the annotation.
   - name: k0smotron.io/etcd-prefix
     place: *hosted
     value: the name of the cluster that first wrote the data
     effect: >-
-      Set by the manager after a [restore under another name](../restore.md#into-a-new-cluster). Copy it to a Cluster that
+      Set by the manager after a [restore under another name](../recover/restore.md#into-a-new-cluster). Copy it to a Cluster that
       reuses those volumes. **With any other value the cluster looks empty.**
   - name: k0smotron.io/grown-size
     place: *hosted
     value: a size such as `4Gi`
     effect: >-
-      Set by the manager when the volumes with the database have [grown by themselves](../storage.md#volumes-that-grow-by-themselves).
+      Set by the manager when the volumes with the database have [grown by themselves](../hosted/storage.md#volumes-that-grow-by-themselves).
       It counts in place of a smaller size in the spec. A new cluster whose storage class cannot expand volumes starts with `4Gi`.
   - name: k0smotron.io/data-volume
     place: *hosted
     value: "`pvc` or `emptyDir`"
     effect: >-
-      Set by the manager when it has [chosen a PVC for sqlite](../storage.md#sqlite), and while it keeps the pod of a database on an
+      Set by the manager when it has [chosen a PVC for sqlite](../hosted/storage.md#sqlite), and while it keeps the pod of a database on an
       emptyDir.
   - name: k0smotron.io/keeps-pod
-    place: *hosted
+    place: Label on a `k0smotron.io` Cluster
     value: *true
     effect: >-
-      A label that the manager sets while it keeps the pod of [a database on an emptyDir](../storage.md#sqlite-on-an-emptydir). The API server
+      A label that the manager sets while it keeps the pod of [a database on an emptyDir](../hosted/storage.md#sqlite-on-an-emptydir). The API server
       then refuses that pod's successor.
   - name: k0smotron.io/disposable
     place: *hosted
@@ -157,12 +157,12 @@ sections:
   - name: k0smotron.io/skip-route-check
     place: *hosted
     value: *true
-    effect: Switches to new [Ingress or Gateway host names](../one-address.md) even though the manager cannot reach them.
+    effect: Switches to new [Ingress or Gateway host names](../hosted/networking.md#one-address-for-many-clusters) even though the manager cannot reach them.
   - name: k0smotron.io/take-over
     place: *hosted
     value: the value shown in the `Reconciled` condition
     effect: >-
-      Lets a restored Cluster take over its control plane in a [hosting cluster](../hosting.md). Make sure that the original
+      Lets a restored Cluster take over its control plane in a [hosting cluster](../hosted/hosting.md). Make sure that the original
       Cluster is gone. The manager removes the annotation.
   - name: k0smotron.io/abandon-hosting-cluster
     place: *hosted
@@ -189,12 +189,12 @@ sections:
   - name: k0smotron.io/adoption-report
     place: *machines
     value: *on
-    effect: Reports what the [adoption](../adoption.md) of a running cluster would do, and holds it back.
+    effect: Reports what the [adoption](../machines/adoption.md) of a running cluster would do, and holds it back.
   - name: k0smotron.io/adopt
     place: Annotation on a RemoteMachine or a K0sControlPlane
     value: '`"true"`'
     effect: >-
-      The host is [adopted](../adoption.md) instead of bootstrapped. A control plane waits for such Machines instead of founding a
+      The host is [adopted](../machines/adoption.md) instead of bootstrapped. A control plane waits for such Machines instead of founding a
       cluster; the manager sets the annotation there when an adoption begins.
   - name: k0smotron.io/retry-join
     place: *machines
@@ -211,7 +211,7 @@ sections:
   - name: k0smotron.io/tunnel-endpoint
     place: *machines
     value: the Cluster's new endpoint as `host:port`
-    effect: Lets the [tunnel](../tunnel.md) clients switch to that endpoint. Check it first; a wrong one cuts off the cluster.
+    effect: Lets the [tunnel](../machines/networking.md#clusters-behind-a-nat) clients switch to that endpoint. Check it first; a wrong one cuts off the cluster.
   - name: k0smotron.io/skip-etcd-leave
     place: &controller Annotation on a control plane Machine
     value: *on
@@ -239,36 +239,42 @@ sections:
   - name: machine.cluster.x-k8s.io/certificates-expiry
     place: *controller
     value: an RFC 3339 time
-    effect: The expiry time used for restarts and rollouts before [certificates](../certificates.md) expire. The manager sets it after a restart.
+    effect: The expiry time used for restarts and rollouts before [certificates](../operate/keys.md) expire. The manager sets it after a restart.
 - title: Backups
   settings:
   - name: k0smotron.io/reinitialize
     place: Annotation on a control plane or a standalone `k0smotron.io` Cluster
     value: the one that the condition `Restoring` shows
     effect: >-
-      Confirms the [restore](../restore.md) that `spec.restore` asks for. **Everything written since that Snapshot is undone.**
+      Confirms the [restore](../recover/restore.md) that `spec.restore` asks for. **Everything written since that Snapshot is undone.**
   - name: k0smotron.io/replace-cas
     place: Annotation on a hibernated hosted control plane
     value: the one that the condition `CertificatesAvailable` shows
     effect: >-
-      Replaces all [CAs](../certificates.md). **Workers must join again, and old kubeconfigs stop working.**
+      Replaces all [CAs](../operate/keys.md). **Workers must join again, and old kubeconfigs stop working.**
   - name: k0smotron.io/skip-snapshot
     place: Annotation on a control plane
     value: the one that the condition shows, such as `v1.36`, `etcd-3.7` or `deletion`
     effect: >-
-      Lets that upgrade or the deletion go on [without its Snapshot](../backup.md#before-an-upgrade-or-a-deletion), once.
+      Lets that upgrade or the deletion go on [without its Snapshot](../operate/backups.md#before-an-upgrade-or-a-deletion), once.
   - name: k0smotron.io/snapshot-trigger
     place: Label on a Snapshot
     value: "`scheduled`, `final`, `settings`, or `before-` and an occasion, set by the manager"
     effect: >-
-      Lets [retention](../backup.md#retention) delete the Snapshot. Remove it to keep the Snapshot.
+      Lets [retention](../operate/backups.md#retention) delete the Snapshot. Remove it to keep the Snapshot.
   - name: k0smotron.io/keep
     place: Annotation on a Snapshot
     value: "`true` or `false`"
     effect: >-
-      Exempts the Snapshot from [retention](../backup.md#retention). A restore sets it on those whose writes it undoes; `false` releases one.
+      Exempts the Snapshot from [retention](../operate/backups.md#retention). A restore sets it on those whose writes it undoes; `false` releases one.
+  - name: k0smotron.io/purge
+    place: Annotation on a Snapshot
+    value: its `metadata.uid`
+    effect: >-
+      Deletes its files in the store, and then the Snapshot, as `kubectl k0smotron down --purge` does. If the files stay, the manager replaces
+      the value with the cause.
 - title: Hosts and nodes
-  intro: See [Remote machines](../remote-machines.md) for SSH, pools and cleanup.
+  intro: See [Remote machines](../machines/ssh-hosts.md) for SSH, pools and cleanup.
   settings:
   - name: k0smotron.io/retry-provision
     place: &remote Annotation on a RemoteMachine
@@ -296,6 +302,16 @@ sections:
     place: Annotation on a PooledRemoteMachine
     value: *true
     effect: Returns a host that you have cleaned to its pool. The manager removes the annotation.
+  - name: k0smotron.io/mark-reinstalled
+    place: Annotation on a PooledRemoteMachine
+    value: *true
+    effect: >-
+      Lets any namespace take a host that you have reinstalled, marks it as clean, and forgets its SSH host key. The manager removes the
+      annotation.
+  - name: k0smotron.io/last-namespace
+    place: Annotation on a PooledRemoteMachine
+    value: a namespace, written by the manager
+    effect: Keeps a used host from other namespaces, unless their PoolGrants pass hosts on.
   - name: k0smotron.io/ssh-host-key
     place: Annotation on a PooledRemoteMachine
     value: a fingerprint, written by the manager
@@ -309,7 +325,7 @@ sections:
     value: a Machine's name
     effect: Links the Node to that Machine. Set it when several Nodes fit (`AmbiguousNode`).
 - title: Tenants
-  intro: These take effect with the [tenant policy](../security.md#tenants).
+  intro: These take effect with the [tenant policy](../operate/access.md#tenants).
   settings:
   - name: k0smotron.io/tenant
     place: Label on a Namespace
@@ -326,6 +342,7 @@ records:
 - k0s.controlplane.cluster.x-k8s.io/k0s-config
 - k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
 - k0smotron.io/access
+- k0smotron.io/access-expires
 - k0smotron.io/addresses
 - k0smotron.io/adopted
 - k0smotron.io/audit-rules
@@ -448,6 +465,8 @@ records:
 - k0smotron.io/claimed-by
 - k0smotron.io/update-attempt
 - k0smotron.io/update-digest
+- k0smotron.io/claims
+- k0smotron.io/loan
 - k0smotron.io/used-by
 - k0smotron.io/volumes-kept-since
 - k0sproject.io/cluster-id

@@ -35,7 +35,10 @@ fn the_summary_and_llms_txt_list_every_page() -> Result<()> {
 }
 
 fn anchor(heading: &str) -> String {
-    heading.to_lowercase().replace(|it: char| !it.is_alphanumeric() && !"-_ ".contains(it), "").replace(' ', "-")
+    heading
+        .to_lowercase()
+        .replace(|it: char| !it.is_alphanumeric() && !"-_ ".contains(it), "")
+        .replace(' ', "-")
 }
 
 /// The paths into the manual in a text, each with the anchor that follows it or the heading that is quoted before it.
@@ -61,7 +64,8 @@ fn paths_into_manual(text: &str) -> Vec<(String, Option<String>)> {
 #[test]
 fn paths_in_messages_alerts_scripts_and_templates_lead_to_pages_and_headings_that_exist() -> Result<()> {
     let (mut broken, mut found) = (Vec::new(), 0);
-    let folders = [".github", "bench", "charts", "crates", "dev", "e2e", "hack", "images", "install", "templates"];
+    let folders =
+        [".github", "bench", "charts", "crates", "dev", "e2e", "hack", "images", "install", "templates"];
     let mut paths = Vec::from(folders.map(manual::file));
     while let Some(path) = paths.pop() {
         // What is stored from releases never changes, and the CRDs have copies of comments.
@@ -75,7 +79,8 @@ fn paths_in_messages_alerts_scripts_and_templates_lead_to_pages_and_headings_tha
         let text = fs::read_to_string(&path).ok().filter(|it| it.contains("docs/") && it.contains(".md"));
         for (page, heading) in paths_into_manual(&text.unwrap_or_default()) {
             found += 1;
-            let has_heading = |it: Page| heading.as_ref().is_none_or(|one| it.headings.iter().any(|it| anchor(it) == *one));
+            let has_heading =
+                |it: Page| heading.as_ref().is_none_or(|one| it.headings.iter().any(|it| anchor(it) == *one));
             if !Page::read(&page).is_ok_and(has_heading) {
                 broken.push(format!("{}: {page} {heading:?}", path.display()));
             }

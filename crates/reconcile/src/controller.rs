@@ -268,9 +268,19 @@ impl<K> Reconcile<K> {
         cache: &Cache<F>,
         labels: &[(&str, &str)],
     ) -> anyhow::Result<Vec<Arc<Entry<F>>>> {
+        self.list(cache, &self.key.namespace, labels).await
+    }
+
+    /// Like `list_here`, in any namespace.
+    pub async fn list<F: Clone + Send + Sync + 'static>(
+        &self,
+        cache: &Cache<F>,
+        namespace: &str,
+        labels: &[(&str, &str)],
+    ) -> anyhow::Result<Vec<Arc<Entry<F>>>> {
         match self.reads {
-            Reads::Cached => Ok(cache.list(&self.key.namespace, labels)),
-            Reads::Live => cache.list_live(&self.key.namespace, labels).await,
+            Reads::Cached => Ok(cache.list(namespace, labels)),
+            Reads::Live => cache.list_live(namespace, labels).await,
         }
     }
 }

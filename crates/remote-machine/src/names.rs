@@ -1,6 +1,7 @@
 //! Names that users and other tools see: the finalizer and the annotations.
 
 pub(crate) use api::records::KEY_IN_USE;
+pub(crate) use api::records::LOAN;
 pub(crate) use api::records::SKIP_ETCD_LEAVE;
 pub(crate) use api::records::USED_BY;
 
@@ -48,3 +49,10 @@ pub(crate) const LAST_FAILURE: &str = "k0smotron.io/last-failure";
 /// Annotation on a RemoteMachine: a copy of `status.addresses`. Controllers join through them, also after the status
 /// was lost.
 pub(crate) const REPORTED_ADDRESSES: &str = "k0smotron.io/reported-addresses";
+/// Annotation on a PooledRemoteMachine: the namespace that was last root on the host; `(own)` is that of the pool.
+pub(crate) const LAST_NAMESPACE: &str = "k0smotron.io/last-namespace";
+/// Annotation of a PooledRemoteMachine, by users: `true` says that nothing of its former users is left on the host.
+pub(crate) const MARK_REINSTALLED: &str = "k0smotron.io/mark-reinstalled";
+/// Annotation on a PoolGrant: the reservations that may be under way, as `<host>@<its resourceVersion>`, with blanks
+/// between them.
+pub(crate) const CLAIMS: &str = "k0smotron.io/claims";

@@ -6158,6 +6158,18 @@ spec:
       name: Paused
       priority: 10
       type: string
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -9160,7 +9172,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -9450,7 +9464,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -12852,7 +12868,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -13077,7 +13095,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -16737,7 +16757,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -17027,7 +17049,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:
@@ -20219,7 +20243,9 @@ spec:
                           type: object
                         type: array
                       persistence:
-                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        description: |-
+                          The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                          live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                         properties:
                           autoDeletePVCs:
                             default: false
@@ -20444,7 +20470,9 @@ spec:
                         description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
-                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            description: |-
+                              Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                              the data if that cannot leave its node.
                             type: boolean
                         type: object
                       podSecurity:
@@ -20847,6 +20875,195 @@ metadata:
     app.kubernetes.io/part-of: k0smotron
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
+  name: poolgrants.infrastructure.cluster.x-k8s.io
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
+  group: infrastructure.cluster.x-k8s.io
+  names:
+    categories:
+    - cluster-api
+    - k0smotron
+    kind: PoolGrant
+    listKind: PoolGrantList
+    plural: poolgrants
+    singular: poolgrant
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.pool
+      name: Pool
+      type: string
+    - jsonPath: .spec.namespace
+      name: For
+      type: string
+    - jsonPath: .spec.limit
+      name: Limit
+      type: integer
+    - jsonPath: .spec.usedHosts
+      name: Used Hosts
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1beta2
+    schema:
+      openAPIV3Schema:
+        description: >-
+          Lets the RemoteMachines of another namespace take hosts from a pool of this
+          namespace.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: >-
+              Which namespace may take how many hosts of which pool. A change or a deletion
+              affects only new reservations.
+            properties:
+              limit:
+                description: |-
+                  How many hosts that namespace may have. Hosts that it has used last count too, unless they are paused, and it
+                  gets those again before others. Of several grants for the same pool and namespace, the one with the highest limit applies.
+                format: int32
+                minimum: 0.0
+                type: integer
+              namespace:
+                description: >-
+                  The namespace that may take hosts. Its RemoteMachines name the namespace of
+                  this grant in `spec.poolNamespace`.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                type: string
+              pool:
+                description: The `spec.pool` of PooledRemoteMachines in the namespace of this grant.
+                minLength: 1
+                type: string
+              usedHosts:
+                description: |-
+                  Whether used hosts pass between namespaces. A team is root on its hosts, and can leave things that no cleanup
+                  finds. `Keep` (default): a used host stays with its namespace until it gets the annotation
+                  `k0smotron.io/mark-reinstalled: "true"`. `PassOn`: cleaned hosts pass between all namespaces whose grants have
+                  this value.
+                enum:
+                - Keep
+                - PassOn
+                type: string
+            required:
+            - pool
+            - namespace
+            - limit
+            type: object
+        type: object
+    served: true
+    storage: true
+  - additionalPrinterColumns:
+    - jsonPath: .spec.pool
+      name: Pool
+      type: string
+    - jsonPath: .spec.namespace
+      name: For
+      type: string
+    - jsonPath: .spec.limit
+      name: Limit
+      type: integer
+    - jsonPath: .spec.usedHosts
+      name: Used Hosts
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: infrastructure.cluster.x-k8s.io/v1beta1 PoolGrant is deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: >-
+          Lets the RemoteMachines of another namespace take hosts from a pool of this
+          namespace.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: >-
+              Which namespace may take how many hosts of which pool. A change or a deletion
+              affects only new reservations.
+            properties:
+              limit:
+                description: |-
+                  How many hosts that namespace may have. Hosts that it has used last count too, unless they are paused, and it
+                  gets those again before others. Of several grants for the same pool and namespace, the one with the highest limit applies.
+                format: int32
+                minimum: 0.0
+                type: integer
+              namespace:
+                description: >-
+                  The namespace that may take hosts. Its RemoteMachines name the namespace of
+                  this grant in `spec.poolNamespace`.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                type: string
+              pool:
+                description: The `spec.pool` of PooledRemoteMachines in the namespace of this grant.
+                minLength: 1
+                type: string
+              usedHosts:
+                description: |-
+                  Whether used hosts pass between namespaces. A team is root on its hosts, and can leave things that no cleanup
+                  finds. `Keep` (default): a used host stays with its namespace until it gets the annotation
+                  `k0smotron.io/mark-reinstalled: "true"`. `PassOn`: cleaned hosts pass between all namespaces whose grants have
+                  this value.
+                enum:
+                - Keep
+                - PassOn
+                type: string
+            required:
+            - pool
+            - namespace
+            - limit
+            type: object
+        type: object
+    served: true
+    storage: false
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  labels:
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
+    cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io/move: ""
+    clusterctl.cluster.x-k8s.io: ""
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: crd
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
   name: pooledremotemachines.infrastructure.cluster.x-k8s.io
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -20894,6 +21111,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -20932,7 +21155,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -21107,9 +21330,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs
@@ -21231,6 +21454,12 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+      name: State
+      type: string
+    - jsonPath: .metadata.annotations['k0smotron\.io/last-namespace']
+      name: Used By
+      type: string
     deprecated: true
     deprecationWarning: >-
       infrastructure.cluster.x-k8s.io/v1beta1 PooledRemoteMachine is deprecated; use
@@ -21273,7 +21502,7 @@ spec:
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-                  host, so later changes affect only the next one.
+                  host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
                 properties:
                   address:
                     description: IP address or DNS name of the host.
@@ -21448,9 +21677,9 @@ spec:
                     type: string
                 type: object
               pool:
-                description: >-
-                  Name of the pool. RemoteMachines in the same namespace with the same
-                  `spec.pool` can take this host.
+                description: |-
+                  Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+                  or have a PoolGrant.
                 type: string
                 x-kubernetes-validations:
                 - message: pool must name the pool to which the host belongs
@@ -22263,8 +22492,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22
@@ -28320,8 +28556,15 @@ spec:
                 type: object
               pool:
                 description: |-
-                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-                  that host are then copied to this spec. The host is never exchanged for another one.
+                  Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+                  to this spec. The host is never exchanged for another one.
+                type: string
+              poolNamespace:
+                description: |-
+                  Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+                  cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+                  A host whose cleanup is skipped or given up here is cleaned afterwards.
+                pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                 type: string
               port:
                 default: 22
@@ -32693,7 +32936,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.
@@ -38471,7 +38718,11 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`."
+                        type: string
+                      poolNamespace:
+                        description: "Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`."
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                         type: string
                       provisionJob:
                         description: Provisions the hosts by a Job instead of the built-in SSH client.
@@ -42630,6 +42881,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -45635,7 +45898,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -45925,7 +46190,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -46677,6 +46944,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -47031,6 +47304,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     deprecated: true
     deprecationWarning: k0smotron.io/v1beta1 Cluster is deprecated; use v1beta2
     name: v1beta1
@@ -49551,7 +49836,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -49776,7 +50063,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -50244,6 +50533,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -52001,6 +52296,7 @@ rules:
   resources:
   - remotemachines
   - pooledremotemachines
+  - poolgrants
   verbs:
   - get
   - list
@@ -52074,6 +52370,7 @@ rules:
   - k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
   - k0smotroncontrolplanes.controlplane.cluster.x-k8s.io
   - k0smotroncontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - poolgrants.infrastructure.cluster.x-k8s.io
   - pooledremotemachines.infrastructure.cluster.x-k8s.io
   - remoteclusters.infrastructure.cluster.x-k8s.io
   - remoteclustertemplates.infrastructure.cluster.x-k8s.io
@@ -52096,6 +52393,7 @@ rules:
   - k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
   - k0smotroncontrolplanes.controlplane.cluster.x-k8s.io
   - k0smotroncontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - poolgrants.infrastructure.cluster.x-k8s.io
   - pooledremotemachines.infrastructure.cluster.x-k8s.io
   - remoteclusters.infrastructure.cluster.x-k8s.io
   - remoteclustertemplates.infrastructure.cluster.x-k8s.io
@@ -52166,6 +52464,14 @@ rules:
   - controlplane.cluster.x-k8s.io
   resources:
   - k0smotroncontrolplanetemplates
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - poolgrants
   verbs:
   - get
   - list
@@ -52300,6 +52606,13 @@ rules:
   - controlplane.cluster.x-k8s.io
   resources:
   - k0smotroncontrolplanetemplates
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - poolgrants
   verbs:
   - list
   - watch
@@ -52482,6 +52795,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -52568,6 +52882,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -52647,6 +52962,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -53436,6 +53752,64 @@ spec:
   paramRef:
     selector: {}
     parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-lent-hosts
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - infrastructure.cluster.x-k8s.io
+      apiVersions:
+      - "*"
+      resources:
+      - remotemachines
+      - pooledremotemachines
+      operations:
+      - UPDATE
+      scope: Namespaced
+  matchConditions:
+  - name: unblocks
+    expression: >-
+      oldObject.metadata.?annotations[?'clusterctl.cluster.x-k8s.io/block-move'].hasValue() && !object.metadata.?annotations[?'clusterctl.cluster.x-k8s.io/block-move'].hasValue()
+  validations:
+  - expression: >-
+      dyn(oldObject).spec.?poolNamespace.orValue(request.namespace) ==
+      request.namespace && !object.metadata.?annotations[?'k0smotron.io/loan'].hasValue()
+    message: >-
+      the host is lent from one namespace to another, and moving one of them would
+      have it wiped or stranded; first replace the Machine with one whose pool is in its
+      own namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-lent-hosts
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  policyName: k0smotron-lent-hosts
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -77,6 +77,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     name: v1beta2
     schema:
       openAPIV3Schema:
@@ -3082,7 +3094,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -3372,7 +3386,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -4124,6 +4140,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -4478,6 +4500,18 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=='Available')].reason
+      name: State
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Stalled')].reason
+      name: Stalled
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='BackupReady')].reason
+      name: Backup
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Reconciled')].message
+      name: Message
+      type: string
     deprecated: true
     deprecationWarning: k0smotron.io/v1beta1 Cluster is deprecated; use v1beta2
     name: v1beta1
@@ -6998,7 +7032,9 @@ spec:
                   type: object
                 type: array
               persistence:
-                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                description: |-
+                  The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+                  live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
                 properties:
                   autoDeletePVCs:
                     default: false
@@ -7223,7 +7259,9 @@ spec:
                 description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
-                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    description: |-
+                      Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+                      the data if that cannot leave its node.
                     type: boolean
                 type: object
               podSecurity:
@@ -7691,6 +7729,12 @@ spec:
                   - type
                   type: object
                 type: array
+              databaseSize:
+                description: >-
+                  Size in bytes of the database, to within a tenth. It is present for etcd in
+                  pods and for sqlite on a PVC, from 32 MiB on.
+                format: int64
+                type: integer
               deprecated:
                 description: Fields that exist only for clients of older API versions.
                 properties:
@@ -9449,6 +9493,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -9534,6 +9579,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
@@ -9612,6 +9658,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - poolgrants
   - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates

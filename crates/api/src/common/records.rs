@@ -55,6 +55,11 @@ pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
 /// Annotation of a `k0smotron.io` Cluster: the prefix of its keys in etcd, unless that is its name. It repeats the
 /// record of the data, because without it the data would look empty.
 pub const ETCD_PREFIX: &str = "k0smotron.io/etcd-prefix";
+/// Annotation of a `k0smotron.io` Cluster: the size to which its volumes have grown, as a Kubernetes quantity.
+pub const GROWN_SIZE: &str = "k0smotron.io/grown-size";
+/// Annotation of a `k0smotron.io` Cluster that is a copy: the id of its original's data. A Snapshot of that data is
+/// restored into it without its CAs, also if the Cluster is new.
+pub const COPIED_DATA: &str = "k0smotron.io/copied-data";
 /// Finalizer of a `k0smotron.io` Cluster.
 pub const HOSTED_FINALIZER: &str = "k0smotron.io/finalizer";
 /// Annotation of a `k0smotron.io` Cluster: the uid in the label of its root owner in the hosting cluster.
@@ -83,6 +88,9 @@ pub const TUNED: &str = "k0smotron.io/tuned";
 /// Annotation of a `k0smotron.io` Cluster: the repository of the k0s image that was chosen when the Cluster was new.
 /// Unlike the StatefulSet, the annotation is in every backup and travels with a move.
 pub const UNPACKED_IMAGE: &str = "k0smotron.io/unpacked-k0s-image";
+/// Annotation on a PooledRemoteMachine: the cleanup that a RemoteMachine of another namespace owes it, as JSON with `owner`,
+/// `workingDir` and `facts`. It is written before anything is sent to the host.
+pub const LOAN: &str = "k0smotron.io/loan";
 /// Annotation on a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was
 /// restored or moved.
 pub const USED_BY: &str = "k0smotron.io/used-by";

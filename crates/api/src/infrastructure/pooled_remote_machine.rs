@@ -20,10 +20,11 @@ cluster_api::kind! {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::pooled_remote_machine_spec)]
 pub struct PooledRemoteMachineSpec {
-    /// Name of the pool. RemoteMachines in the same namespace with the same `spec.pool` can take this host.
+    /// Name of the pool. RemoteMachines with the same `spec.pool` can take this host, if they are in the same namespace
+    /// or have a PoolGrant.
     pub pool: String,
     /// Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
-    /// host, so later changes affect only the next one.
+    /// host, so later changes affect only the next one. For a RemoteMachine in another namespace they apply at once.
     pub machine: PooledHost,
     /// Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
     /// and a K0sControlPlane spreads its Machines over the domains of its pool.

@@ -12,6 +12,7 @@ use k8s_openapi::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::pool_grant::NAMESPACE_PATTERN;
 use crate::{cel, decode, schema, shared::TemplateMetadata};
 
 cluster_api::kind! {
@@ -32,10 +33,16 @@ pub const LONGEST_ADDRESS: usize = 253;
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::remote_machine_spec)]
 pub struct RemoteMachineSpec {
-    /// Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
-    /// that host are then copied to this spec. The host is never exchanged for another one.
+    /// Takes a host from this pool of PooledRemoteMachines. `address` and the other fields of that host are then copied
+    /// to this spec. The host is never exchanged for another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
+    /// Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant. Its hosts are reached and
+    /// cleaned only as their PooledRemoteMachines say, so of the other fields only `timeouts` and `cleanUpPolicy` apply.
+    /// A host whose cleanup is skipped or given up here is cleaned afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("pattern" = NAMESPACE_PATTERN))]
+    pub pool_namespace: Option<String>,
     /// Provider ID of the host, `remote-machine://<address>:<port>`. It is set when the host is provisioned.
     #[serde(rename = "providerID", default, skip_serializing_if = "Option::is_none")]
     pub provider_id: Option<String>,
@@ -368,8 +375,12 @@ pub struct RemoteMachineTemplateResource {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RemoteMachineTemplateResourceSpec {
-    /// The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`.
+    /// The pool from which hosts are taken: the PooledRemoteMachines with this `spec.pool`.
     pub pool: String,
+    /// Namespace of the pool. Default: the same namespace. Another one needs a PoolGrant, and allows no `provisionJob`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("pattern" = NAMESPACE_PATTERN))]
+    pub pool_namespace: Option<String>,
     /// Provisions the hosts by a Job instead of the built-in SSH client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provision_job: Option<ProvisionJob>,

@@ -28,6 +28,11 @@ pub const BEFORE_DELETION: &str = "before-deletion";
 pub const KEEP: &str = "k0smotron.io/keep";
 /// Annotation on a Snapshot that has failed for good: `<reason>: <message>`. A move would drop that from the status.
 pub const FAILED: &str = "k0smotron.io/snapshot-failed";
+/// Annotation on a Snapshot that the manager has taken: a fingerprint of the settings and Secrets that it used.
+pub const TAKEN_WITH: &str = "k0smotron.io/taken-with";
+/// Annotation on a Snapshot, by users: its uid, to delete its files and then the Snapshot. A manifest that is applied again
+/// therefore deletes nothing. If the files stay, the manager replaces the value with the cause.
+pub const PURGE: &str = "k0smotron.io/purge";
 
 cluster_api::kind! {
     /// An encrypted copy of a cluster's database in a bucket.
@@ -165,6 +170,26 @@ impl Snapshot {
     /// The value of the label [`TRIGGER`].
     pub fn trigger(&self) -> Option<&str> {
         self.metadata.labels.as_ref()?.get(TRIGGER).map(String::as_str)
+    }
+
+    /// Whether [`PURGE`] asks for its deletion.
+    pub fn is_to_be_purged(&self) -> bool {
+        let value = self.metadata.annotations.as_ref().and_then(|all| all.get(PURGE));
+        value.is_some() && value == self.metadata.uid.as_ref()
+    }
+
+    /// The file, if a purge may delete it. Users can write `spec.stored`, so it must be the file of this very name, cluster
+    /// and namespace (S-6). One whose manifest was applied from the bucket may belong to another management cluster.
+    pub fn own_file(&self) -> Option<&Stored> {
+        let (stored, meta) = (self.spec.stored.as_ref()?, &self.metadata);
+        let folder = stored.s3.folder(meta.namespace.as_ref()?, &self.spec.cluster_name);
+        let beginning = format!("{folder}{:.180}-", meta.name.as_ref()?);
+        let suffix = stored.path.strip_prefix(&beginning)?.strip_suffix(".age")?;
+        // A move changes the uid, and keeps the annotation.
+        let is_taken_here = meta.uid.as_ref()?.starts_with(suffix)
+            || meta.annotations.as_ref().is_some_and(|all| all.contains_key(TAKEN_WITH));
+        let is_uid = suffix.len() == 8 && suffix.chars().all(|it| it.is_ascii_hexdigit());
+        (is_taken_here && is_uid && cluster_api::Validate::errors(&self.spec).is_empty()).then_some(stored)
     }
 
     /// The newest of these Snapshots that has a later state of the same data.

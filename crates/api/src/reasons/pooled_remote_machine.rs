@@ -16,6 +16,13 @@ reasons! {
             next: "It returns to the pool when that RemoteMachine is deleted and has cleaned it.",
             remedy: "",
         }
+        USED "Used" {
+            meaning: "The host is cleaned, but the namespace that the message names has been root on it.",
+            next: "Only that namespace gets it again, unless its PoolGrant and that of another namespace both \
+                   have usedHosts: PassOn.",
+            remedy: "To give it to anybody, reinstall the host, then set the annotation \
+                     k0smotron.io/mark-reinstalled: \"true\".",
+        }
         NOT_CLEAN "NotClean" {
             meaning: "The host may still have k0s or data from an earlier RemoteMachine.",
             next: "No RemoteMachine can reserve the host.",
@@ -87,6 +94,16 @@ reasons! {
             meaning: "The host counts as clean again, because an annotation says that it is.",
             next: "A RemoteMachine that needs a host of this pool can reserve it.",
             remedy: "",
+        }
+        MARKED_REINSTALLED "MarkedReinstalled" {
+            meaning: "The host counts as new, because an annotation says that it was reinstalled.",
+            next: "Any namespace with a PoolGrant can reserve it, and its SSH host key is learned again.",
+            remedy: "",
+        }
+        STILL_RESERVED "StillReserved" {
+            meaning: "The annotation k0smotron.io/mark-reinstalled was removed without effect, because the host is reserved.",
+            next: "The RemoteMachine keeps the host.",
+            remedy: "Pause the PooledRemoteMachine, delete the Machine, reinstall the host, and then set the annotation again.",
         }
         RESERVATION_RESTORED "ReservationRestored" {
             meaning: "The status had lost the reservation for the RemoteMachine that uses the host.",

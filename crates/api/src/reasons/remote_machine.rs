@@ -46,7 +46,8 @@ reasons! {
         NO_FREE_HOST "NoFreeHost" {
             meaning: "The pool has no free host; the message tells what its hosts are doing.",
             next: "The controller reserves a host as soon as one is free.",
-            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts.",
+            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts. For a \
+                     pool in another namespace, ask its owners for a PoolGrant, a higher limit or more hosts.",
         }
         MISSING_FIELDS "MissingFields" {
             meaning: "The spec lacks a field that is needed to reach the host.",
@@ -140,7 +141,7 @@ reasons! {
                       or owner than expected.",
             next: "The controller changes nothing on the host, and looks again later.",
             remedy: "Check that spec.address is a host of the cluster that you are adopting, and that its \
-                     k0s runs in the role of this Machine. See \"Describe each host\" in docs/adoption.md.",
+                     k0s runs in the role of this Machine. See \"Describe each host\" in docs/machines/adoption.md.",
         }
         UPLOAD_FAILED "UploadFailed" {
             meaning: "A file could not be written on the host.",
@@ -166,7 +167,7 @@ reasons! {
                       result.",
             next: "The controller starts another Job after a delay that grows to five minutes.",
             remedy: "Correct the Job's image, credentials or commands in spec.provisionJob, or the policy \
-                     that refuses its pod. See \"Failures\" in docs/provision-job.md.",
+                     that refuses its pod. See \"Job failures\" in docs/machines/ssh-hosts.md.",
         }
         SENTINEL_MISSING "SentinelMissing" {
             meaning: "All commands have succeeded, but none of them has created the file that tells Cluster \
@@ -179,7 +180,7 @@ reasons! {
             meaning: "The leftovers of an earlier bootstrap could not be removed from the host.",
             next: "The controller tries again after a delay that grows to five minutes.",
             remedy: "Log in to the host, and fix what makes the cleanup fail. See \"Cleanup\" in \
-                     docs/remote-machines.md.",
+                     docs/machines/ssh-hosts.md.",
         }
         INTERNAL_ERROR "InternalError" {
             meaning: "The controller has met an unexpected error, which is probably a bug in k0smotron.",
@@ -245,7 +246,8 @@ reasons! {
         NO_FREE_HOST "NoFreeHost" {
             meaning: "The pool has no free host; the message tells what its hosts are doing.",
             next: "The controller reserves a host as soon as one is free.",
-            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts.",
+            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts. For a \
+                     pool in another namespace, ask its owners for a PoolGrant, a higher limit or more hosts.",
         }
         POOLED_MACHINE_MISSING "PooledMachineMissing" {
             meaning: "The RemoteMachine has a host, but no PooledRemoteMachine is reserved for it.",

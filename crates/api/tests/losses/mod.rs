@@ -37,6 +37,7 @@ pub fn decode_and_encode(object: &Value) -> Result<Value, String> {
         "K0sWorkerConfigTemplate" => by_type::<api::K0sWorkerConfigTemplate>(object),
         "RemoteMachine" => by_type::<api::RemoteMachine>(object),
         "RemoteMachineTemplate" => by_type::<api::RemoteMachineTemplate>(object),
+        "PoolGrant" => by_type::<api::PoolGrant>(object),
         "PooledRemoteMachine" => by_type::<api::PooledRemoteMachine>(object),
         "RemoteCluster" => by_type::<api::RemoteCluster>(object),
         "RemoteClusterTemplate" => by_type::<api::RemoteClusterTemplate>(object),

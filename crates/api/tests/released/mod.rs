@@ -18,7 +18,7 @@ pub fn rows(file: &str) -> Vec<Row> {
 /// All fields of a kind by their paths, also those within types of Kubernetes.
 pub fn fields(kind: &Kind, version: Version) -> BTreeMap<String, Row> {
     let mut all = BTreeMap::new();
-    if kind.kind != "Snapshot" {
+    if kind.is_known_to_go() {
         add(&format!("{}_{}.tsv", kind.crd_name(), version.name()), "", &mut all);
     }
     all

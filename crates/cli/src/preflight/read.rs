@@ -32,7 +32,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
         observed.groups.insert(group.name, group.versions.into_iter().map(|it| it.version).collect());
     }
     let mut is_installed = false;
-    for ours in KINDS.iter().filter(|it| it.kind != "Snapshot") {
+    for ours in KINDS.iter().filter(|it| it.is_known_to_go()) {
         is_installed |= read_ours(client, ours, &mut observed, is_way_back).await?;
     }
     ensure!(is_installed, "this cluster has no k0smotron CRDs; see --context");

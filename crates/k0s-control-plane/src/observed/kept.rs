@@ -110,14 +110,16 @@ pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
     let bootstrapping = object.metadata.deletion_timestamp.is_none()
         && run["phase"].as_str().is_some_and(|phase| !matches!(phase, "Done" | "Failed"));
     let bootstrapped = ["finishTime", "startTime"].iter().find_map(|key| run[key].as_str()?.parse().ok());
+    let has_key = object.data["spec"]["sshKeyRef"]["name"].as_str().is_some_and(|name| !name.is_empty());
+    // The key of a lent host stays in its pool's namespace.
+    let has_pool_elsewhere = object.data["spec"]["poolNamespace"].is_string();
     Ok(Infrastructure {
         addresses,
         shows_host: refusal::shows_host(&object.data),
         refusal: refusal::of(&object).map(one_line),
         knows_of_deletion,
         bootstrapping,
-        has_login: object.data["spec"]["sshKeyRef"]["name"].as_str().is_some_and(|name| !name.is_empty())
-            && object.data["spec"]["provisionJob"].is_null(),
+        has_login: (has_key || has_pool_elsewhere) && object.data["spec"]["provisionJob"].is_null(),
         bootstrapped,
         problem: problem(&object),
     })

@@ -99,7 +99,9 @@ pub async fn missing_reference(
     {
         return Ok(Some((LEGACY_JINJA, why)));
     }
-    if !template.is_remote() {
+    // What the pool of another namespace contains is not for this one to know.
+    let is_shared = template.entry.fact["spec"]["poolNamespace"].as_str().is_some_and(|it| it != namespace);
+    if !template.is_remote() || is_shared {
         return Ok(None);
     }
     let pool = template.entry.fact["spec"]["pool"].as_str().unwrap_or_default();

@@ -2,6 +2,7 @@
 //! of Cluster API nor changes of metadata.
 
 use api::time_to_live::{DELETE_AFTER, DELETION_PROTECTION as LABEL};
+use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use serde_json::{Value, json};
 
 use super::protection::{BY_CONTROLLER, binding, policy};
@@ -40,6 +41,27 @@ pub(super) fn time_is_over(name: &str) -> Vec<Value> {
     });
     // A stored binding of the policy's name warns. Another tool's apply would add to its actions, which cannot be both.
     vec![policy(name, &spec), binding(&format!("{name}-deny"), name, json!({}))]
+}
+
+/// Refuses to let `clusterctl move` take one end of a lent host, although it asks for the annotation's removal (R-63).
+pub(super) fn move_of_lent_host(name: &str) -> Vec<Value> {
+    let has = |object: &str, key: &str| format!("{object}.metadata.?annotations[?'{key}'].hasValue()");
+    let (blocked, blocks) = (has("oldObject", ANNOTATION_BLOCK_MOVE), has("object", ANNOTATION_BLOCK_MOVE));
+    let resources = ["remotemachines", "pooledremotemachines"];
+    let spec = json!({
+        "failurePolicy": "Ignore",
+        "matchConstraints": {"resourceRules": [rule(&["UPDATE"], &["infrastructure.cluster.x-k8s.io"], &resources)]},
+        "matchConditions": [{"name": "unblocks", "expression": format!("{blocked} && !{blocks}")}],
+        "validations": [{
+            "expression": format!(
+                "dyn(oldObject).spec.?poolNamespace.orValue(request.namespace) == request.namespace && !{}",
+                has("object", api::records::LOAN)
+            ),
+            "message": "the host is lent from one namespace to another, and moving one of them would have it wiped or \
+                stranded; first replace the Machine with one whose pool is in its own namespace",
+        }],
+    });
+    vec![policy(name, &spec), binding(name, name, json!({}))]
 }
 
 /// Refuses the key of the label as a new annotation, which would protect nothing (P-58).

@@ -54,6 +54,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     all.extend(namespaces_of_secrets(&name("-secrets")));
     if bundle.serves_cluster_api() {
         all.extend(mistakes::pre_installed(&format!("k0smotron-pre-installed{}", bundle.suffix())));
+        all.extend(mistakes::move_of_lent_host(&format!("k0smotron-lent-hosts{}", bundle.suffix())));
         all.extend(last_controller(&format!("k0smotron-last-controller{}", bundle.suffix())));
         for (part, group, kind) in [
             ("-hosted", "k0smotron.io", "Cluster"),

@@ -121,7 +121,11 @@ const INFRASTRUCTURE: &[Rule] = &[
     // Labels of a RemoteMachine are copied to its Machine.
     ("cluster.x-k8s.io", &["machines"], READ_PATCH),
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
-    ("infrastructure.cluster.x-k8s.io", &["remotemachines", "pooledremotemachines"], READ_PATCH),
+    (
+        "infrastructure.cluster.x-k8s.io",
+        &["remotemachines", "pooledremotemachines", "poolgrants"],
+        READ_PATCH,
+    ),
     ("infrastructure.cluster.x-k8s.io", &["pooledremotemachines/status"], PATCH),
     ("infrastructure.cluster.x-k8s.io", &["remoteclusters", "remotemachinetemplates"], READ),
     ("infrastructure.cluster.x-k8s.io", &["remotemachinetemplates/status"], PATCH),

@@ -152,6 +152,9 @@ K0sWorkerConfig:
   spec.secretMetadata.annotations.* spec.secretMetadata.labels spec.secretMetadata.labels.* spec.shellExpansion spec.useSystemHostname
   spec.version spec.workingDir
 K0smotronControlPlane: *hosted
+# An older manager does not read this kind.
+PoolGrant:
+- spec spec.limit spec.namespace spec.pool spec.usedHosts spec.usedHosts=Keep spec.usedHosts=PassOn
 PooledRemoteMachine:
 - >-
   spec spec.capacity spec.capacity.* spec.failureDomain spec.machine spec.machine.address spec.machine.cleanUpCommands
@@ -187,6 +190,8 @@ Snapshot:
 # An older manager only does not compare them in a restore.
 - spec.stored.network spec.stored.network.podCIDR spec.stored.network.provider spec.stored.network.serviceCIDR
 names:
+# An older manager gives no host to another namespace.
+- k0smotron.io/claims k0smotron.io/last-namespace k0smotron.io/mark-reinstalled
 - >-
   cluster.x-k8s.io/cluster-name cluster.x-k8s.io/delete-machine cluster.x-k8s.io/managed-by cluster.x-k8s.io/paused
   cluster.x-k8s.io/remediate-machine cluster.x-k8s.io/skip-remediation cluster.x-k8s.io/watch-filter
@@ -262,3 +267,7 @@ names:
 - k0smotron.io/token-removed-at
 # They only repeat what was asked for, or why a pod is refused. An older manager keeps a pod template that has the first.
 - k0smotron.io/image k0smotron.io/claim-templates k0smotron.io/pod-refusal
+# An older manager keeps the Snapshot and its files.
+- k0smotron.io/purge
+# Only the plugin reads it.
+- k0smotron.io/access-expires

@@ -71,7 +71,7 @@ async fn convert_one(context: &Context, kind: &Kind) -> kube::Result<()> {
         let object = match listed {
             Err(kube::Error::Api(status)) if status.code == 404 => return Ok(()),
             // After an upgrade of the image alone, the roles do not know this kind either.
-            Err(kube::Error::Api(status)) if status.code == 403 && kind.kind == "Snapshot" => return Ok(()),
+            Err(kube::Error::Api(status)) if status.code == 403 && !kind.is_known_to_go() => return Ok(()),
             listed => listed?.items.pop(),
         };
         let Some(object) = object else { continue };

@@ -24,7 +24,7 @@ const CASES: [(&str, &str, &str); 8] = [
 fn every_kind_with_conditions_has_a_check_that_tells_progress_from_failure() -> Result<()> {
     let patch: Value = serde_saphyr::from_str(include_str!("../../../../install/argocd-health.yaml"))?;
     let lua = debian::unpacked("lua5.1", "usr/bin/lua5.1")?;
-    for kind in KINDS.iter().filter(|it| !it.template) {
+    for kind in KINDS.iter().filter(|it| !it.template && it.status) {
         let check = patch["data"][format!("resource.customizations.health.{}_{}", kind.group, kind.kind)]
             .as_str()
             .unwrap();

@@ -53,6 +53,7 @@ async fn story(options: ControlPlaneOptions) -> Result<()> {
     p_56_the_label_on_a_control_plane_protects_its_cluster(&bed).await?;
     p_57_a_key_goes_neither_with_a_foreign_owner_nor_with_its_namespace(&bed).await?;
     p_58_the_key_of_the_label_is_refused_as_an_annotation(&bed).await?;
+    r_63_neither_end_of_a_lent_host_can_be_freed_for_a_move(&bed).await?;
     what_a_vanished_namespace_has_left_can_be_deleted(&bed).await?;
     the_namespace_of_the_manager_is_protected_too(&bed).await
 }
@@ -345,6 +346,32 @@ async fn the_namespace_of_the_manager_is_protected_too(bed: &Bed) -> Result<()> 
     assert_eq!(refusal(&bed.admin, &namespace_named(NAMESPACE)).await?, None);
     bed.create_hosted(NAMESPACE, "near", json!({LABEL: "true"})).await?;
     until_refused(bed, &namespace_named(NAMESPACE)).await
+}
+
+async fn r_63_neither_end_of_a_lent_host_can_be_freed_for_a_move(bed: &Bed) -> Result<()> {
+    let host = json!({"pool": "p", "machine": {"address": "a", "sshKeyRef": {"name": "key"}}});
+    for (kind, name, spec, loan, is_refused) in [
+        ("RemoteMachine", "guest", json!({"pool": "p", "poolNamespace": "platform"}), None, true),
+        ("RemoteMachine", "at-home", json!({"pool": "p", "poolNamespace": "other"}), None, false),
+        ("PooledRemoteMachine", "lent", host.clone(), Some("{}"), true),
+        ("PooledRemoteMachine", "free", host, None, false),
+    ] {
+        let mut it = object("infrastructure.cluster.x-k8s.io/v1beta2", kind, "other", name);
+        it["spec"] = spec;
+        if let Some(loan) = loan {
+            it["metadata"]["annotations"]["k0smotron.io/loan"] = loan.into();
+        }
+        let mut blocked = it.clone();
+        blocked["metadata"]["annotations"]["clusterctl.cluster.x-k8s.io/block-move"] = "".into();
+        bed.apply(blocked).await?;
+        let answer = bed.apply(it).await.map_err(|error| format!("{error:#}"));
+        assert_eq!(
+            answer.map_err(|it| it.contains("the host is lent")).err(),
+            is_refused.then_some(true),
+            "{name}"
+        );
+    }
+    Ok(())
 }
 
 fn object(version: &str, kind: &str, namespace: &str, name: &str) -> Value {

@@ -119,14 +119,15 @@ fn is_first_release(base: &Release) -> bool {
 
 /// Whether a write may be the one that gives a CA bundle to a CRD or to webhooks that the base lacks.
 pub fn is_for_new_webhook(base: &Release, write: &AuditEntry) -> bool {
-    is_first_release(base)
-        && write.verb == "patch"
+    write.verb == "patch"
         && write.subresource.is_empty()
-        && matches!(
-            (write.resource.as_str(), write.name.as_str()),
-            ("customresourcedefinitions", "snapshots.k0smotron.io")
-                | ("validatingwebhookconfigurations", "k0smotron-validating-webhook-configuration")
-        )
+        && match write.resource.as_str() {
+            "customresourcedefinitions" => base.bundle.iter().all(|it| it["metadata"]["name"] != *write.name),
+            "validatingwebhookconfigurations" => {
+                is_first_release(base) && write.name == "k0smotron-validating-webhook-configuration"
+            }
+            _ => false,
+        }
 }
 
 /// Whether a write is for the policy against uninstalling, which is no object of a cluster.

@@ -35,6 +35,7 @@ use reconcile::{
 
 pub(crate) use observe::Observed;
 
+use crate::pool::grants::Grants;
 use crate::pool::in_namespace;
 use observe::TemplateName;
 
@@ -59,13 +60,14 @@ pub async fn run(context: Context, options: Options) {
         client: context.client().clone(),
         clusters: context.typed(""),
         hosts: context.primary(),
+        grants: Grants::watch(&context),
         remotes: context.typed(""),
         templates: context.typed(""),
         control_planes: OptionalKind::watch(&context, kind, "", |it| Ok(TemplateName::of(&it))),
     });
-    let place =
-        |host: &PooledRemoteMachine| Some((host.spec.failure_domain.clone()?, host.spec.pool.clone()));
-    let pool = |it: &RemoteMachineTemplate| Some(it.spec.template.spec.as_ref()?.pool.clone());
+    let pool = |it: &RemoteMachineTemplate| {
+        it.spec.template.spec.as_ref().map(|spec| (spec.pool.clone(), spec.pool_namespace.clone()))
+    };
     let pooled = |it: &Entry<PooledRemoteMachine>| Some((it.fact.spec.machine.address.clone(), None));
     let own = |it: &Entry<RemoteMachine>| {
         Some((it.fact.spec.address.clone()?, Some(it.label(LABEL_CLUSTER_NAME)?.to_owned())))
@@ -75,13 +77,13 @@ pub async fn run(context: Context, options: Options) {
         .by(&controller.clusters, |change| Vec::from_iter(change.entry().and_then(of_cluster)))
         .by(&controller.hosts, ranges::concerned(controller.clusters.clone(), pooled))
         .by(&controller.remotes, ranges::concerned(controller.clusters.clone(), own))
-        .by(&controller.hosts, in_namespace(primary.clone(), place))
         .by(&controller.templates, in_namespace(primary.clone(), pool))
         .optional(
             &controller.control_planes,
             in_namespace(primary.clone(), TemplateName::clone),
             move || all.all().iter().map(|entry| entry.key()).collect(),
         );
+    let triggers = controller.grants.trigger(triggers, &controller.hosts, &primary);
     reconcile::run(context, controller, primary, triggers, options.concurrency).await;
 }
 
@@ -96,6 +98,7 @@ struct RemoteClusters {
     client: kube::Client,
     clusters: Cache<Cluster>,
     hosts: Cache<PooledRemoteMachine>,
+    grants: Grants,
     remotes: Cache<RemoteMachine>,
     templates: Cache<RemoteMachineTemplate>,
     /// The control planes belong to another provider, which need not be installed.

@@ -21,7 +21,7 @@ pub struct Observed {
     /// The Cluster that owns it.
     #[serde(default)]
     pub cluster: Option<ClusterFacts>,
-    /// The failure domains of the namespace, each with the pools of its hosts.
+    /// The failure domains of the namespace and of the granted pools that its templates name, each with the pools of its hosts.
     #[serde(default)]
     pub domains: BTreeMap<String, Vec<String>>,
     /// If there are none: those that others have written into the status.
@@ -61,7 +61,13 @@ pub(super) async fn observe(
     };
     let namespace = &reconcile.key.namespace;
     let mut domains = BTreeMap::<_, Vec<_>>::new();
-    for host in controller.hosts.list(namespace, &[]) {
+    let mut hosts = controller.hosts.list(namespace, &[]);
+    for template in controller.templates.list(namespace, &[]) {
+        if template.fact.spec.template.spec.as_ref().is_some_and(|it| it.pool_namespace.is_some()) {
+            hosts.extend(controller.grants.hosts_of(&template.fact, &controller.hosts).await);
+        }
+    }
+    for host in hosts {
         if let Some(domain) = host.fact.spec.failure_domain.clone() {
             domains.entry(domain).or_default().push(host.fact.spec.pool.clone());
         }

@@ -5,7 +5,7 @@ use api::remote_machine::RemoteMachine;
 use reconcile::Reconcile;
 
 use super::RemoteMachines;
-use super::access::{access, target};
+use super::access::target;
 use super::deletion::{is_unobserved_founder, leave};
 use super::force::owner_to_replace;
 use super::observe::{MachineFacts, Observed};
@@ -16,6 +16,7 @@ use crate::failure::Failure;
 use crate::hop::Hop;
 use crate::host::{CleanUp, CleanedUp, Job, service_failure};
 use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER};
+use crate::pool::inventory::lender;
 use crate::ssh::{fingerprint_of, fingerprint_of_jump_host};
 use crate::tasks::{Reporter, State, Work};
 
@@ -51,9 +52,8 @@ pub(super) async fn act(
         Action::Forget => controller.tasks.cancel(&reconcile.key),
         Action::Learn => {
             let Some(hop) = super::host_keys::unknown(observed) else { return Ok(false) };
-            let Some(target) = target(&controller.client, &observed.remote, hop).await? else {
-                return Ok(false);
-            };
+            let Some(login) = observed.login() else { return Ok(false) };
+            let Some(target) = target(&controller.client, &login, hop).await? else { return Ok(false) };
             start(controller, reconcile, observed, Work::Learn, |_| async move {
                 let fingerprint = match hop {
                     Hop::Jump => fingerprint_of_jump_host(&target).await?,
@@ -99,7 +99,9 @@ pub(super) async fn act(
             });
         }
         Action::Probe => {
-            let Some(access) = access(&controller.client, &observed.remote).await? else { return Ok(false) };
+            let Some(access) = Route::of(controller, observed).await?.and_then(Route::only_ssh) else {
+                return Ok(false);
+            };
             let expected = super::adoption::expected(observed);
             start(controller, reconcile, observed, Work::Probe, |_| async move {
                 let found = Box::new(crate::host::probe(&access, &expected).await?);
@@ -170,7 +172,17 @@ pub(super) fn start<F>(
 {
     tracing::info!(?work, address = observed.remote.spec.desired_address(), "work on the host begins");
     let run = observed.run().filter(|_| work == Work::Provision);
-    controller.tasks.start(&reconcile.key, observed.uid(), work, &observed.input_digest(), run, what);
+    let lender = lender(&observed.remote).map(str::to_owned);
+    controller.tasks.start(&reconcile.key, observed.uid(), work, &observed.input_digest(), run, |reporter| {
+        let running = Box::pin(what(reporter));
+        async move {
+            let mut result = running.await;
+            if let Some(lender) = &lender {
+                super::guest::censor(&mut result, lender);
+            }
+            result
+        }
+    });
 }
 
 /// The clean-up follows from the recorded facts. Hosts of the Go implementation have none, but the kind of the
@@ -184,8 +196,9 @@ pub(super) fn clean_up_job(observed: &Observed) -> CleanUp {
     });
     CleanUp {
         owner: observed.owner(),
-        provisioned: observed.provisioned() && observed.same_host.is_none(),
-        marked: observed.annotation(HOST_OWNER).is_some(),
+        // A guest's word is no reason to reset a host without its mark.
+        provisioned: observed.provisioned() && observed.same_host.is_none() && !observed.is_guest(),
+        marked: observed.annotation(HOST_OWNER).is_some() || observed.is_guest(),
         begun: observed.remote.status.as_ref().and_then(|status| status.run.as_ref()?.step).is_some(),
         working_dir: spec.effective_working_dir().to_owned(),
         facts,

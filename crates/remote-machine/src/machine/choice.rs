@@ -12,7 +12,7 @@ use reconcile::Event;
 use super::observe::Observed;
 use super::pooled::{goes_first, is_controller, needs_host};
 use crate::names::{LAST_FAILURE, NOT_UNDONE};
-use crate::pool::inventory::reservation;
+use crate::pool::inventory::{borrower, lender, reservation};
 
 /// The rules, in order:
 ///
@@ -22,7 +22,8 @@ use crate::pool::inventory::reservation;
 /// 3. The Machine's failure domain comes first. If it is full, a controller prefers the one with the fewest controllers
 ///    of its Cluster.
 /// 4. Clean hosts come before those with the remains of another provider's bootstrap.
-/// 5. Machines that are created together try different hosts. None waits for its turn, because those before it may
+/// 5. A guest takes a host that its namespace has used before one that any namespace could still get.
+/// 6. Machines that are created together try different hosts. None waits for its turn, because those before it may
 ///    lack their bootstrap data.
 pub(super) fn choose<'a>(
     remote: &RemoteMachine,
@@ -43,8 +44,10 @@ pub(super) fn choose<'a>(
     free.sort_by_key(|&host| (host.annotations().get(LAST_FAILURE), Reverse(distance(host))));
     let free = free.get(kept..)?;
     let good = free.iter().copied().filter(|host| !host.annotations().contains_key(LAST_FAILURE));
-    let drawbacks =
-        |host: &PooledRemoteMachine| (distance(host), host.annotations().contains_key(NOT_UNDONE));
+    let drawbacks = |host: &PooledRemoteMachine| {
+        let is_new = lender(remote).is_some() && borrower(host) != remote.metadata.namespace.as_deref();
+        (distance(host), host.annotations().contains_key(NOT_UNDONE), is_new)
+    };
     let best: Vec<_> = match good.clone().map(drawbacks).min() {
         Some(least) => good.filter(|host| drawbacks(host) == least).collect(),
         None => free.to_vec(),
@@ -72,10 +75,13 @@ fn rivals<'a>(
     hosts: &[&PooledRemoteMachine],
     remotes: &[&'a RemoteMachine],
 ) -> Vec<&'a RemoteMachine> {
-    let served: HashSet<_> = hosts.iter().filter_map(|host| Some(&reservation(host)?.name)).collect();
+    let reservations = hosts.iter().filter_map(|host| reservation(host));
+    let here = reservations.filter(|to| Some(&to.namespace) == remote.metadata.namespace.as_ref());
+    let served: HashSet<_> = here.map(|to| &to.name).collect();
     let rivals = remotes.iter().copied().filter(|other| {
         other.metadata.name != remote.metadata.name
             && other.spec.pool == remote.spec.pool
+            && lender(other) == lender(remote)
             && needs_host(other)
             && !served.contains(&other.name_any())
     });

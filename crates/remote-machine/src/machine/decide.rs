@@ -49,6 +49,8 @@ pub enum Step {
     WaitForControlPlane,
     /// Deletion: this deletion hook of the Machine may still need the host.
     WaitForHook(String),
+    /// Deletion: record that a host of another namespace needs no further cleanup.
+    EndLoan(Box<PooledRemoteMachine>),
     /// Deletion: end the reservation of a pooled host.
     ReleaseHost(Box<PooledRemoteMachine>),
     /// Deletion: stop the bootstrap.

@@ -82,6 +82,9 @@ fn on_host(observed: &Observed) -> Step {
     if observed.machine.as_ref().is_some_and(MachineFacts::is_held) {
         return Step::WaitForControlPlane;
     }
+    if observed.login().is_none() {
+        return remove_finalizer("no host of the pool is reserved for it", false);
+    }
     let skips = observed.requested(SKIP_CLEAN_UP) || spec.effective_clean_up_policy() == CleanUpPolicy::Skip;
     if let Some(Task { state: State::Running { .. }, last, .. }) = &observed.task
         && !skips

@@ -1,7 +1,7 @@
 //! The RemoteMachine controller: it makes an existing host a node, and cleans the host when the RemoteMachine is
 //! deleted.
 //!
-//! It watches RemoteMachines, PooledRemoteMachines, Machines and Clusters (`triggers.rs`). Secrets are read when they
+//! It watches RemoteMachines, PooledRemoteMachines, PoolGrants, Machines and Clusters (`triggers.rs`). Secrets are read when they
 //! are needed; of those with keys, the metadata is watched.
 //!
 //! Work on a host takes minutes, so it runs in the background, and triggers a reconcile whenever it has got further. A
@@ -16,6 +16,7 @@ mod decide;
 mod deletion;
 mod force;
 mod from_go;
+mod guest;
 mod host_keys;
 mod namesakes;
 mod objects;
@@ -44,6 +45,7 @@ pub use act::Action;
 pub use adoption::Adoption;
 pub use decide::{Step, decide};
 pub use deletion::leave;
+pub(crate) use guest::login_of;
 pub use namesakes::namesake;
 pub use observe::Observed;
 pub(crate) use observe::touched_host;
@@ -53,6 +55,7 @@ pub use service::unhealthy_since;
 
 use crate::key::{self, HeldSecret};
 use crate::names;
+use crate::pool::grants::Grants;
 use crate::tasks::Tasks;
 
 /// Settings of this controller.
@@ -80,6 +83,7 @@ pub async fn run(context: Context, options: Options) {
         remotes: primary.clone(),
         all_remotes: context.typed(""),
         hosts: context.primary(),
+        grants: Grants::watch(&context),
         machines: context.typed(""),
         clusters: context.typed(""),
         held: key::held(&context),
@@ -95,6 +99,7 @@ pub(crate) struct RemoteMachines {
     /// Including those that the watch filter leaves to other managers, because they occupy hosts too.
     all_remotes: Cache<RemoteMachine>,
     hosts: Cache<PooledRemoteMachine>,
+    grants: Grants,
     machines: Cache<Machine>,
     clusters: Cache<Cluster>,
     held: Cache<HeldSecret>,
@@ -113,7 +118,7 @@ impl Controller for RemoteMachines {
     const FINALIZER: Option<&'static str> = Some(names::FINALIZER);
 
     async fn observe(&self, reconcile: &Reconcile<RemoteMachine>) -> anyhow::Result<Observed> {
-        observe::observe(self, reconcile).await
+        Box::pin(observe::observe(self, reconcile)).await
     }
 
     fn plan(&self, observed: &Observed) -> Plan<RemoteMachineStatus, Action> {

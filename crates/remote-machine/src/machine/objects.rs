@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::PooledRemoteMachine;
 use api::remote_machine::RemoteMachine;
+use cluster_api::names::ANNOTATION_BLOCK_MOVE;
 use cluster_api::tracking::{is_tracking, removal};
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
@@ -13,6 +14,8 @@ use serde_json::{Map, Value, json};
 use super::act::Action;
 use super::observe::{MachineFacts, Observed};
 use crate::names::{CLEAN_UP, HOST_OWNER, JUMP_HOST_KEY, POOLED_MACHINE, SSH_HOST_KEY};
+use crate::pool::inventory::lender;
+use crate::pool::writes::BLOCKS_MOVE;
 
 /// The fields of the RemoteMachine that belong to this controller, for a server-side apply: those that it has already,
 /// and the new ones. What the apply lacked would be removed.
@@ -38,9 +41,16 @@ pub(super) fn own_fields(
 }
 
 /// Copies the fields, the labels and the annotations of a pooled host to the RemoteMachine. This is a patch, so no later
-/// apply removes them, and it names the observed version, so it never replaces another host.
+/// apply removes them, and it names the observed version, so it never replaces another host. Another namespace gets
+/// only address, port and labels.
 pub(super) fn bind(remote: &RemoteMachine, host: &PooledRemoteMachine) -> Effect<Action> {
-    let mut annotations = of_users(host.annotations());
+    let machine = &host.spec.machine;
+    let (mut annotations, spec) = if lender(remote).is_some() {
+        let no_move = [(ANNOTATION_BLOCK_MOVE.to_owned(), BLOCKS_MOVE.to_owned())];
+        (no_move.into(), json!({"address": machine.address, "port": machine.port}))
+    } else {
+        (of_users(host.annotations()), json!(machine))
+    };
     annotations.insert(POOLED_MACHINE.to_owned(), host.name_any());
     for key in [SSH_HOST_KEY, JUMP_HOST_KEY] {
         annotations
@@ -51,7 +61,7 @@ pub(super) fn bind(remote: &RemoteMachine, host: &PooledRemoteMachine) -> Effect
         guard: Guard::Version(remote.resource_version().unwrap_or_default()),
         patch: json!({
             "metadata": {"labels": of_users(host.labels()), "annotations": annotations},
-            "spec": host.spec.machine,
+            "spec": spec,
         }),
     }
 }

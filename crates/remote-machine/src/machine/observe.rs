@@ -13,14 +13,15 @@ use reconcile::{Controller as _, Entry, Key, Reconcile};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::RemoteMachines;
 use super::pooled::{self, PoolFacts};
+use super::{RemoteMachines, guest};
 use crate::facts::CleanUpFacts;
 use crate::failure::Failure;
 use crate::host::HostFacts;
 use crate::names::{CLEAN_UP, FINALIZER, HOST_OWNER, JUMP_HOST_KEY, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
 use crate::owner::Owner;
 use crate::pool::facts;
+use crate::pool::inventory::lender;
 use crate::tasks::{Run, State, Task};
 
 /// Everything that a decision looks at.
@@ -202,16 +203,20 @@ pub(super) async fn observe(
         let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
         observed.namesake = super::namesake(remote, &facts(&remotes));
     }
-    if pooled::uses_pool(remote) {
+    let domain = observed.machine.as_ref().and_then(|machine| machine.failure_domain.as_deref());
+    if let Some(lender) = lender(remote) {
+        observed.pool = guest::pool(controller, reconcile, (lender, domain)).await?;
+        observed.distrust_guest();
+    } else if pooled::uses_pool(remote) {
         let hosts = reconcile.list_here(&controller.hosts, &[]).await?;
         let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
-        let domain = observed.machine.as_ref().and_then(|machine| machine.failure_domain.as_deref());
         observed.pool = PoolFacts::in_domain(domain, remote, &facts(&hosts), &facts(&remotes));
     }
     if observed.needs_input() {
         observed.input = Some(input(controller, &observed).await?);
         observed.cluster_ca = super::adoption::cluster_ca(&controller.client, &observed).await?;
     }
+    observed.distrust_task();
     Ok(observed)
 }
 
@@ -229,7 +234,10 @@ fn same_host(controller: &RemoteMachines, observed: &Observed) -> Option<String>
 }
 
 async fn input(controller: &RemoteMachines, observed: &Observed) -> anyhow::Result<Input> {
-    let [key, host_keys] = controller.key_digests(&observed.remote).await?;
+    let [key, host_keys] = match observed.login() {
+        Some(login) => controller.key_digests(&login).await?,
+        None => [Err(guest::not_reserved()), Ok(String::new())],
+    };
     let data = if observed.deleting() || super::adoption::is_desired(observed) {
         None
     } else {
@@ -378,6 +386,9 @@ impl Observed {
         hasher.update(
             [SSH_HOST_KEY, JUMP_HOST_KEY].map(|key| self.annotation(key).unwrap_or_default()).join(" "),
         );
+        if let Some(host) = pooled::host(self).filter(|_| self.is_guest()) {
+            hasher.update(format!("{:?} {:?}", host.metadata.uid, host.metadata.generation));
+        }
         hasher.update(self.cluster_ca.as_ref().map_or("", |(_, digest)| digest));
         if let Some(input) = &self.input {
             // This is plain data, which always has a JSON form.

@@ -9,9 +9,11 @@ use super::act::Action;
 use super::decide::{Step, decide};
 use super::observe::Observed;
 use super::{addresses, choice, host_keys, objects, pooled, restart, retry, service, status, survey};
+use crate::facts::CleanUpFacts;
 use crate::key;
 use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION};
-use crate::pool::{inventory, writes};
+use crate::pool::late::Pending;
+use crate::pool::{grants, inventory, writes};
 use crate::tasks::{Task, Work};
 
 /// What follows from an observation.
@@ -54,8 +56,12 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("WaitingForControlPlane", "the control plane holds the Machine".to_owned())
         }
         Step::WaitForHook(hook) => ("WaitingForHook", format!("{hook} holds the Machine")),
+        Step::EndLoan(host) => {
+            effects.push(writes::end_loan(host));
+            ("EndLoan", format!("the outcome is recorded on host {}", host.name_any()))
+        }
         Step::ReleaseHost(host) => {
-            effects.push(writes::release(host));
+            effects.push(writes::give_back(host, observed.now));
             if !inventory::is_dirty(host) {
                 let message = format!("host {} has returned to pool {}", host.name_any(), host.spec.pool);
                 events.push(Event::normal(event::HOST_RETURNED, message));
@@ -125,6 +131,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::WaitForDeletion => ("WaitingForDeletion", "the Machine is being deleted".to_owned()),
         Step::WaitForHost => ("WaitingForHost", "the pool has no free host".to_owned()),
         Step::Reserve(host) => {
+            effects.extend(observed.pool.grant.iter().flatten().map(grants::write_claims));
             effects.push(writes::reserve(host, remote));
             ("Reserve", format!("host {} is reserved", host.name_any()))
         }
@@ -169,6 +176,10 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             let owner = observed.owner();
             let new = [(CLEAN_UP, facts.as_str()), (HOST_OWNER, owner.mark())];
             effects.push(Effect::apply(objects::own_fields(remote, &new, None)));
+            effects.extend(pooled::host(observed).filter(|_| observed.is_guest()).map(|host| {
+                let facts = CleanUpFacts::read(facts).unwrap_or_default();
+                writes::begin_loan(host, &Pending { facts, ..super::act::clean_up_job(observed).into() })
+            }));
             ("RecordCleanUp", "what the clean-up will need is recorded".to_owned())
         }
         Step::Provision => {
@@ -219,10 +230,13 @@ fn needs_live_reads(observed: &Observed, step: &Step) -> bool {
     match step {
         // A reservation that the cache does not show yet would be left behind.
         Step::RemoveFinalizer { .. } => pooled::uses_pool(&observed.remote),
+        // The limit of a grant holds only if the grant is read before the hosts.
+        Step::Reserve(_) => observed.is_guest(),
         // The control plane may have let the Machine go just before the address was in the status.
         Step::RecordCleanUp { .. } | Step::WaitForDeletion => observed.of_control_plane(),
-        // A Machine that the cache does not show yet may still be a member of etcd.
-        Step::CleanUp => observed.machine.is_none(),
+        // A Machine that the cache does not show yet may still be a member of etcd, and a lent host may have been
+        // taken back.
+        Step::CleanUp => observed.machine.is_none() || observed.is_guest(),
         _ => false,
     }
 }

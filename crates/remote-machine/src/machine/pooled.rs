@@ -2,7 +2,7 @@
 
 use api::reasons::pooled_remote_machine::clean;
 use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
-use api::{PooledRemoteMachine, RemoteMachine};
+use api::{PoolGrant, PooledRemoteMachine, RemoteMachine};
 use cluster_api::names::LABEL_CONTROL_PLANE;
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
@@ -13,10 +13,12 @@ use super::deletion::leaves_foreign_bootstrap;
 use super::namesakes;
 use super::observe::Observed;
 use crate::failure::{Failure, Reason};
-use crate::names::{CLEAN_UP, LAST_FAILURE, NOT_UNDONE, POOLED_MACHINE};
+use crate::names::{CLEAN_UP, LAST_FAILURE, LOAN, NOT_UNDONE, POOLED_MACHINE};
 use crate::pool::inventory::{
-    Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for, is_surplus,
+    Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for,
+    is_surplus, lender,
 };
+use crate::pool::{Denial, grants};
 use crate::tasks::State;
 
 /// What a RemoteMachine knows of pools.
@@ -29,6 +31,8 @@ pub struct PoolFacts {
     pub choice: Option<PooledRemoteMachine>,
     /// While it needs a host: the names of all hosts of its pool, and what they are doing.
     pub states: Vec<(String, HostState)>,
+    /// While it needs a host of another namespace: the grant with the claim for `choice`, or why there is no choice.
+    pub grant: Option<Result<PoolGrant, Denial>>,
 }
 
 impl PoolFacts {
@@ -44,12 +48,49 @@ impl PoolFacts {
         hosts: &[&PooledRemoteMachine],
         remotes: &[&RemoteMachine],
     ) -> Self {
-        let own: Vec<_> = hosts.iter().copied().filter(|host| is_own(host, remote)).cloned().collect();
+        Self::with_grants(domain, remote, hosts, remotes, &[])
+    }
+
+    /// Like `in_domain`, for a pool in any namespace. Hosts and grants are those of the pool's namespace, and the
+    /// RemoteMachines those of both.
+    pub fn with_grants(
+        domain: Option<&str>,
+        remote: &RemoteMachine,
+        hosts: &[&PooledRemoteMachine],
+        remotes: &[&RemoteMachine],
+        grants: &[&PoolGrant],
+    ) -> Self {
+        let mut own: Vec<_> = hosts.iter().copied().filter(|host| is_own(host, remote)).cloned().collect();
         if !own.is_empty() || !needs_host(remote) {
+            own.sort_by_key(|host| !host.annotations().contains_key(LOAN));
             return Self { own, ..Self::default() };
         }
-        let inventory = Inventory::new(hosts, remotes);
+        let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
+        let remotes_in = |namespace: &str| -> Vec<_> {
+            remotes
+                .iter()
+                .copied()
+                .filter(|it| it.metadata.namespace.as_deref().unwrap_or_default() == namespace)
+                .collect()
+        };
+        let inventory = Inventory::new(hosts, &remotes_in(lender(remote).unwrap_or(namespace)));
+        let remotes = &remotes_in(namespace);
         let fellows = namesakes::in_cluster(remote, remotes);
+        if lender(remote).is_some() {
+            let pool = remote.spec.desired_pool().unwrap_or_default();
+            let chosen = grants::offer((pool, namespace), grants, hosts, &inventory).and_then(|offer| {
+                // A guest shows only address and port, which make the provider ID.
+                let is_distinct = |host: &&PooledRemoteMachine| {
+                    Endpoint::of_host(host)
+                        .is_some_and(|it| fellows.iter().all(|(theirs, _)| !theirs.is_namesake(&it)))
+                };
+                let free = offer.hosts.iter().copied().filter(is_distinct).collect();
+                let host = choose(remote, domain, free, hosts, remotes).ok_or(Denial::NoFreeHost)?;
+                Ok((host.clone(), offer.claim(host)))
+            });
+            let choice = chosen.as_ref().ok().map(|(host, _)| host.clone());
+            return Self { choice, grant: Some(chosen.map(|(_, grant)| grant)), ..Self::default() };
+        }
         let (mut free, mut states) = (Vec::new(), Vec::new());
         for &host in hosts.iter().filter(|host| remote.spec.desired_pool() == Some(&host.spec.pool)) {
             let mut state = inventory.state(host);
@@ -64,7 +105,7 @@ impl PoolFacts {
             states.push((host.name_any(), state));
         }
         let choice = choose(remote, domain, free, hosts, remotes).cloned();
-        Self { own, choice, states }
+        Self { own, choice, states, grant: None }
     }
 
     /// Whether there is a host that it has reserved or can reserve.
@@ -91,11 +132,12 @@ fn reason<'a>(remote: &'a RemoteMachine, type_: &str) -> Option<&'a str> {
 }
 
 pub(super) fn is_own(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
-    is_reserved_for(host, remote) || (!is_reserved(host) && is_bound_to(host, remote))
+    let is_here = host.metadata.namespace == remote.metadata.namespace;
+    is_reserved_for(host, remote) || (is_here && !is_reserved(host) && is_bound_to(host, remote))
 }
 
 pub(super) fn uses_pool(remote: &RemoteMachine) -> bool {
-    remote.spec.desired_pool().is_some() || is_bound(remote)
+    remote.spec.desired_pool().is_some() || is_bound(remote) || lender(remote).is_some()
 }
 
 /// One that has ever had a host never gets another.
@@ -125,6 +167,10 @@ pub(super) fn take_host(observed: &Observed) -> Option<Step> {
     let pool = remote.spec.desired_pool()?;
     match (remote.spec.desired_address(), host(observed)) {
         (None, Some(host)) => Some(Step::Bind(Box::new(host.clone()))),
+        // The observation of a guest has the address of its host already.
+        (_, Some(host)) if observed.is_guest() && observed.annotation(POOLED_MACHINE).is_none() => {
+            Some(Step::Bind(Box::new(host.clone())))
+        }
         (None, None) => observed.pool.choice.clone().map(|host| Step::Reserve(Box::new(host))),
         (Some(address), None) if observed.annotation(POOLED_MACHINE).is_none() => {
             let message = format!(
@@ -145,8 +191,14 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
         .as_ref()
         .is_some_and(|task| matches!(task.state, State::NotOurs { in_use: true, .. } | State::K0sLeft));
     let no_commands = clean_up_commands(observed).is_some_and(Vec::is_empty);
+    let is_cleaned = (observed.task.as_ref())
+        .is_some_and(|task| matches!(task.state, State::Cleaned { .. } | State::NotOurs { .. }));
     observed.pool.own.iter().find_map(|host| {
-        if (dirty || still_used) && !is_dirty(host) && !is_surplus(host, remote) {
+        let is_lent = host.annotations().contains_key(LOAN);
+        // Whatever a guest asks for, only a cleanup ends a loan, and a host without one needs none.
+        let dirty =
+            if observed.is_guest() { is_lent && (!is_cleaned || still_used) } else { dirty || still_used };
+        if dirty && !is_dirty(host) && !is_surplus(host, remote) {
             return Some(Step::MarkHostDirty {
                 host: Box::new(host.clone()),
                 reason: if still_used || no_commands { clean::UNVERIFIED } else { clean::CLEAN_UP_FAILED },
@@ -160,6 +212,9 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
         let time = last_failure(observed, host);
         if time.as_ref() != host.annotations().get(LAST_FAILURE) && !is_surplus(host, remote) {
             return Some(Step::SetLastFailure { host: Box::new(host.clone()), time });
+        }
+        if is_lent {
+            return Some(Step::EndLoan(Box::new(host.clone())));
         }
         is_reserved(host).then(|| Step::ReleaseHost(Box::new(host.clone())))
     })

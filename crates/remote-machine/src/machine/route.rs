@@ -19,14 +19,14 @@ pub(super) enum Route {
 impl Route {
     /// `None` if something that it needs has gone missing since it was observed.
     pub(super) async fn of(controller: &RemoteMachines, observed: &Observed) -> anyhow::Result<Option<Self>> {
-        let remote = &observed.remote;
+        let Some(remote) = observed.login() else { return Ok(None) };
         Ok(match remote.spec.provision_job.clone() {
             Some(how) => Some(Self::Job(Box::new(Jobs {
                 client: controller.client.clone(),
-                remote: remote.clone(),
+                remote: remote.into_owned(),
                 how,
             }))),
-            None => access(&controller.client, remote).await?.map(|access| Self::Ssh(Box::new(access))),
+            None => access(&controller.client, &remote).await?.map(|access| Self::Ssh(Box::new(access))),
         })
     }
 

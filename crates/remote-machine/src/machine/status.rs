@@ -75,6 +75,9 @@ fn reserved(observed: &Observed) -> Condition {
 
 /// What the hosts of the pool are doing. Those that need the attention of the user come first.
 fn no_free_host(observed: &Observed) -> String {
+    if let Some(Err(denial)) = observed.pool.grant {
+        return super::guest::no_host(&observed.remote, denial);
+    }
     let pool = observed.remote.spec.desired_pool().unwrap_or_default();
     let mut states: Vec<_> = observed.pool.states.iter().collect();
     if states.is_empty() {
@@ -91,6 +94,7 @@ fn no_free_host(observed: &Observed) -> String {
                 | HostState::Invalid(_)
                 | HostState::Duplicate(_)
                 | HostState::SameProviderId(_)
+                | HostState::Used(_)
                 | HostState::Paused
         )
     });
@@ -187,6 +191,7 @@ fn deleting(step: &Step) -> Condition {
         Step::SetLastFailure { .. }
         | Step::SetNotUndone { .. }
         | Step::MarkHostDirty { .. }
+        | Step::EndLoan(_)
         | Step::ReleaseHost(_) => in_progress("ending the reservation of the host"),
         Step::WaitForHook(hook) => in_progress(&format!(
             "the host is cleaned once the annotation {hook} is removed from its Machine"

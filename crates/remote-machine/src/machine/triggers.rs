@@ -1,22 +1,26 @@
 //! Which RemoteMachines a change of another object concerns.
 
-use api::{PooledRemoteMachine, RemoteMachine};
+use api::{PoolGrant, PooledRemoteMachine, RemoteMachine};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine};
-use reconcile::{Cache, Change, Key, Triggers};
+use reconcile::{Cache, Change, Entry, Key, Triggers};
 
 use super::RemoteMachines;
 use super::observe::ClusterFacts;
 use super::pooled::{goes_first, is_own, needs_host};
 use crate::key::{HeldSecret, needed_by};
-use crate::pool::inventory::{Endpoint, reservation};
+use crate::pool::inventory::{Endpoint, lender, reservation};
 use crate::pool::versions;
 
 type Remotes = Cache<RemoteMachine>;
 
 pub(super) fn all(controller: &RemoteMachines) -> Triggers {
     let remotes = &controller.remotes;
+    let all = remotes.clone();
     Triggers::new()
+        .optional(&controller.grants.0, among(remotes.clone(), of_grant), move || {
+            all.all().iter().filter(|entry| needs_host(&entry.fact)).map(|entry| entry.key()).collect()
+        })
         .by(&controller.machines, of_machine)
         .by(&controller.clusters, among(remotes.clone(), of_cluster))
         .by(&controller.hosts, among(remotes.clone(), of_host))
@@ -63,7 +67,17 @@ fn of_host(remotes: &Remotes, change: &Change<PooledRemoteMachine>) -> Vec<Key> 
     }
     let concerned =
         |remote: &RemoteMachine| needs_host(remote) || versions(change).any(|host| is_own(host, remote));
-    let all = remotes.list(&change.key.namespace, &[]);
+    of_pools_in(remotes, &change.key.namespace, concerned)
+}
+
+fn of_grant(remotes: &Remotes, change: &Change<PoolGrant>) -> Vec<Key> {
+    of_pools_in(remotes, &change.key.namespace, needs_host)
+}
+
+/// Some of the RemoteMachines that may use the pools of a namespace.
+fn of_pools_in(remotes: &Remotes, namespace: &str, concerned: impl Fn(&RemoteMachine) -> bool) -> Vec<Key> {
+    let by_lender = |entry: &Entry<RemoteMachine>| Vec::from_iter(lender(&entry.fact).map(str::to_owned));
+    let all = [remotes.list(namespace, &[]), remotes.find(by_lender, &[namespace])].concat();
     all.iter().filter(|entry| concerned(&entry.fact)).map(|entry| entry.key()).collect()
 }
 
@@ -74,8 +88,7 @@ fn of_other_remote(remotes: &Remotes, change: &Change<RemoteMachine>) -> Vec<Key
     if !had_claim || !change.differs(|other| claim(&other.fact)) {
         return Vec::new();
     }
-    let all = remotes.list(&change.key.namespace, &[]);
-    all.iter().filter(|entry| needs_host(&entry.fact)).map(|entry| entry.key()).collect()
+    of_pools_in(remotes, &change.key.namespace, needs_host)
 }
 
 /// The RemoteMachines that need a Secret.

@@ -1,11 +1,11 @@
 //! What to do about a PooledRemoteMachine: the rules, in order.
 
 use api::RemoteMachine;
-use kube::ResourceExt as _;
 
-use super::inventory::{HostState, awaited, is_dirty, is_reserved, is_surplus};
+use super::inventory::{HostState, awaited, borrower, is_dirty, is_marked, is_reserved, is_surplus};
+use super::late::Pending;
 use super::observe::Observed;
-use crate::names::MARK_CLEAN;
+use crate::names::{MARK_CLEAN, MARK_REINSTALLED};
 
 /// The decision of a reconcile.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -18,6 +18,8 @@ pub enum Step<'a> {
     Release,
     /// Let the host back into the pool.
     MarkClean,
+    /// Forget who has used the host.
+    MarkReinstalled,
     /// Write the first status.
     Initialize,
     /// There is nothing to change.
@@ -28,20 +30,26 @@ pub enum Step<'a> {
 ///
 /// 1. A reservation ends if its RemoteMachine uses another host.
 /// 2. A reservation that was lost, or names a former uid, is restored. A RemoteMachine that is being deleted may
-///    have ended it on purpose.
+///    have ended it on purpose, unless it still owes a lent host its cleanup.
 /// 3. If the RemoteMachine of a reservation is gone, the host is marked as not clean, and then released. A restored
 ///    host needs no such mark, because it waits for its RemoteMachine.
-/// 4. The annotation `mark-clean` is used once. It does not cover a clean-up that fails later.
+/// 4. The annotations `mark-reinstalled` and `mark-clean` are used once. They do not cover a clean-up that fails later.
 /// 5. The status says that the host is not reserved.
 pub fn decide(observed: &Observed) -> Step<'_> {
     let host = &observed.host;
     match (&observed.holder, &observed.user, &observed.state) {
         (Some(holder), ..) if is_surplus(host, holder) => return Step::Release,
-        (None, Some(user), _) if is_reserved(host) || user.metadata.deletion_timestamp.is_none() => {
+        (None, Some(user), _)
+            if is_reserved(host)
+                || user.metadata.deletion_timestamp.is_none()
+                || borrower(host).is_some() =>
+        {
             return Step::Restore(user);
         }
         (None, None, HostState::Reserved(name)) => {
-            return if is_dirty(host) || awaited(host).is_some() {
+            // Nothing is sent to a host for another namespace before the loan is recorded.
+            let is_untouched = borrower(host).is_some() && Pending::of_loan(host).is_none();
+            return if is_dirty(host) || awaited(host).is_some() || is_untouched {
                 Step::Release
             } else {
                 Step::MarkDirty(name)
@@ -49,7 +57,10 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         }
         _ => {}
     }
-    if host.annotations().get(MARK_CLEAN).is_some_and(|value| value == "true") {
+    if is_marked(host, MARK_REINSTALLED) {
+        return Step::MarkReinstalled;
+    }
+    if is_marked(host, MARK_CLEAN) {
         return Step::MarkClean;
     }
     if host.status.as_ref().is_none_or(|status| status.reserved.is_none()) {

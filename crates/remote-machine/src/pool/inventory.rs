@@ -7,9 +7,11 @@ use api::pooled_remote_machine::RemoteMachineRef;
 use api::{PooledRemoteMachine, RemoteMachine, RemoteMachineSpec};
 use cluster_api::{Validate as _, ValidationError};
 use kube::ResourceExt as _;
+use reconcile::Key;
 use serde::{Deserialize, Serialize};
 
-use crate::names::{MARK_CLEAN, NOT_CLEAN, POOLED_MACHINE, USED_BY};
+use super::late::Pending;
+use crate::names::{LAST_NAMESPACE, LOAN, MARK_CLEAN, MARK_REINSTALLED, NOT_CLEAN, POOLED_MACHINE, USED_BY};
 
 /// Objects with the same endpoint mean the same host. Two sites can use the same addresses, so the jump host is part
 /// of it.
@@ -61,6 +63,8 @@ pub enum HostState {
     Paused,
     /// The host is free, but the RemoteMachine with this name has its provider ID in the Cluster that asks.
     SameProviderId(String),
+    /// The host is clean, but this other namespace has been root on it.
+    Used(String),
     /// The host can be reserved.
     Free,
 }
@@ -83,6 +87,10 @@ impl fmt::Display for HostState {
             Self::Deleting => f.write_str("is being deleted"),
             Self::Paused => f.write_str("is paused"),
             Self::SameProviderId(name) => write!(f, "would get the provider ID of RemoteMachine {name}"),
+            Self::Used(namespace) => write!(
+                f,
+                "was used by namespace {namespace} (reinstall it, then set annotation {MARK_REINSTALLED}: \"true\")"
+            ),
             Self::Free => f.write_str("is free"),
         }
     }
@@ -96,19 +104,28 @@ pub(crate) struct Inventory<'a> {
 
 impl<'a> Inventory<'a> {
     /// The objects are those of one namespace, so that nobody can block the pool of another one by naming its
-    /// addresses. They are sorted by name, and the first object with an endpoint counts.
+    /// addresses. They are sorted by name, and the first object with an endpoint counts. A host that another
+    /// namespace has had comes before all others, or a second object would offer it as new.
     pub(crate) fn new(hosts: &[&'a PooledRemoteMachine], remotes: &[&'a RemoteMachine]) -> Self {
+        let lent = hosts.iter().rev().filter(|host| borrower(host).is_some());
         Self {
-            hosts: hosts.iter().rev().filter_map(|&host| Some((Endpoint::of_host(host)?, host))).collect(),
+            hosts: hosts
+                .iter()
+                .rev()
+                .chain(lent)
+                .filter_map(|&host| Some((Endpoint::of_host(host)?, host)))
+                .collect(),
             remotes: remotes.iter().rev().filter_map(|&one| Some((Endpoint::of(&one.spec)?, one))).collect(),
         }
     }
 
     pub(crate) fn state(&self, host: &PooledRemoteMachine) -> HostState {
         if is_reserved(host) {
-            return HostState::Reserved(reservation(host).map_or_default(|to| to.name.clone()));
+            let prefix = borrower(host).map_or_default(|namespace| format!("{namespace}/"));
+            return HostState::Reserved(reservation(host).map_or_default(|to| prefix + &to.name));
         }
-        if is_dirty(host) {
+        // Until the mark has been acted on, the host has its former host key.
+        if is_dirty(host) || is_marked(host, MARK_REINSTALLED) {
             return HostState::NotClean;
         }
         let errors = host.errors();
@@ -122,13 +139,16 @@ impl<'a> Inventory<'a> {
         if let Some(name) = awaited(host) {
             return HostState::Awaits(name.to_owned());
         }
+        if let Some(loan) = Pending::of_loan(host) {
+            return HostState::Awaits(loan.remote_machine().to_string());
+        }
         match self.hosts.get(&endpoint) {
             Some(first) if first.metadata.name != host.metadata.name => {
                 HostState::Duplicate(first.name_any())
             }
             _ if host.metadata.deletion_timestamp.is_some() => HostState::Deleting,
             _ if cluster_api::is_paused(None, &host.metadata) => HostState::Paused,
-            _ => HostState::Free,
+            _ => borrower(host).map_or(HostState::Free, |namespace| HostState::Used(namespace.to_owned())),
         }
     }
 }
@@ -137,6 +157,37 @@ impl<'a> Inventory<'a> {
 pub(super) fn awaited(host: &PooledRemoteMachine) -> Option<&str> {
     let (name, uid) = host.annotations().get(USED_BY)?.split_once('/')?;
     (uid != host.metadata.uid.as_deref().unwrap_or_default()).then_some(name)
+}
+
+/// Stands for the pool's own namespace, whose name a restore can change.
+const OWN: &str = "(own)";
+
+/// The namespace that was last root on the host.
+pub(crate) fn last_namespace(host: &PooledRemoteMachine) -> Option<&str> {
+    let own = host.annotations().contains_key(USED_BY).then_some(OWN);
+    host.annotations().get(LAST_NAMESPACE).map(String::as_str).or(own)
+}
+
+/// The other namespace for which the host is reserved, or else which has used it last.
+pub(crate) fn borrower(host: &PooledRemoteMachine) -> Option<&str> {
+    let user = reservation(host).map(|to| to.namespace.as_str()).or_else(|| last_namespace(host));
+    user.filter(|it| !matches!(*it, "" | OWN) && Some(*it) != host.metadata.namespace.as_deref())
+}
+
+/// The RemoteMachine of another namespace that has the host.
+pub(super) fn borrowing_machine(host: &PooledRemoteMachine) -> Option<Key> {
+    let reserved = reservation(host).map(|to| Key::new(&to.namespace, &to.name));
+    borrower(host).and(reserved.or_else(|| Some(Pending::of_loan(host)?.remote_machine())))
+}
+
+/// The namespace of a RemoteMachine's pool, if that is not its own.
+pub(crate) fn lender(remote: &RemoteMachine) -> Option<&str> {
+    remote.spec.pool_namespace.as_deref().filter(|it| Some(*it) != remote.metadata.namespace.as_deref())
+}
+
+/// Whether the user has set this annotation to `true`.
+pub(super) fn is_marked(host: &PooledRemoteMachine, annotation: &str) -> bool {
+    host.annotations().get(annotation).is_some_and(|value| value == "true")
 }
 
 pub(crate) fn is_dirty(host: &PooledRemoteMachine) -> bool {
@@ -171,7 +222,11 @@ pub(crate) fn is_bound(remote: &RemoteMachine) -> bool {
 
 /// Whether a RemoteMachine has taken this host, whatever the status of either says.
 pub(crate) fn is_bound_to(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
-    is_bound(remote) && is_same_host(host, remote)
+    if remote.metadata.namespace != host.metadata.namespace {
+        // Another namespace can write any address into its objects, so only the host's own record counts.
+        return Pending::of_loan(host).is_some_and(|loan| loan.is_owed_by(remote));
+    }
+    is_bound(remote) && is_same_host(host, remote) && !host.annotations().contains_key(LOAN)
 }
 
 pub(crate) fn is_same_host(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
@@ -185,5 +240,8 @@ pub(crate) fn is_same_host(host: &PooledRemoteMachine, remote: &RemoteMachine) -
 /// host while its cache did not show the first reservation.
 pub(crate) fn is_surplus(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
     let binding = remote.annotations().get(POOLED_MACHINE);
-    binding.is_some() && binding != host.metadata.name.as_ref() && !is_same_host(host, remote)
+    binding.is_some()
+        && binding != host.metadata.name.as_ref()
+        && !is_same_host(host, remote)
+        && !host.annotations().contains_key(LOAN)
 }

@@ -3,13 +3,14 @@
 //! A RemoteMachine reserves and returns its host itself (`machine/pooled.rs`). This controller reports what each host
 //! is doing, repairs reservations, and lets a host back into its pool when the user says that it is clean. It contacts a
 //! host only for a cleanup that was given up (`late`). It needs no finalizer, because a RemoteMachine has a copy of all
-//! fields of its host.
+//! fields of its host. One in another namespace has none, and is not trusted (`machine/guest.rs`).
 //!
 //! It watches PooledRemoteMachines and RemoteMachines. Each of them triggers the hosts with the same address, and a
 //! RemoteMachine also those that are reserved for it.
 
 mod decide;
 mod gauges;
+pub(crate) mod grants;
 pub(crate) mod inventory;
 pub(crate) mod late;
 mod observe;
@@ -26,8 +27,9 @@ use tokio::sync::{Semaphore, mpsc};
 use crate::tasks::Tasks;
 pub(crate) use decide::Step;
 pub(crate) use decide::decide;
+pub use grants::Denial;
 pub(crate) use inventory::HostState;
-use inventory::{Endpoint, is_bound, is_reserved_for, is_same_host};
+use inventory::{Endpoint, borrowing_machine, is_bound, is_reserved_for, is_same_host};
 pub use observe::Observed;
 pub use plan::plan;
 
@@ -91,9 +93,15 @@ impl Pools {
         if !change.differs(|one| (one.uid().to_owned(), Endpoint::of(&one.fact.spec), is_bound(&one.fact))) {
             return Vec::new();
         }
-        self.hosts_that(&change.key, |host| {
+        let mut keys = self.hosts_that(&change.key, |host| {
             versions(change).any(|one| is_reserved_for(host, one) || is_same_host(host, one))
-        })
+        });
+        // The RemoteMachine may no longer say where its host is from.
+        let by_borrower = |host: &Entry<PooledRemoteMachine>| {
+            Vec::from_iter(borrowing_machine(&host.fact).map(|it| it.to_string()))
+        };
+        keys.extend(self.hosts.find(by_borrower, &[&change.key.to_string()]).iter().map(|host| host.key()));
+        keys
     }
 
     fn duplicates(&self, change: &Change<PooledRemoteMachine>) -> Vec<Key> {

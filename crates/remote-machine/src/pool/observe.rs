@@ -3,7 +3,7 @@
 use api::{PooledRemoteMachine, RemoteMachine};
 use reconcile::Reconcile;
 
-use super::inventory::{HostState, Inventory, is_bound_to, is_reserved_for, is_same_host};
+use super::inventory::{HostState, Inventory, borrowing_machine, is_bound_to, is_reserved_for, is_same_host};
 use super::late::ObservedHost;
 use super::{Pools, facts};
 
@@ -20,15 +20,17 @@ pub struct Observed {
 }
 
 impl Observed {
-    /// What follows for a host from the hosts and the RemoteMachines of its namespace.
+    /// What follows for a host from the hosts and the RemoteMachines of its namespace, and from its borrower's.
     pub fn of(
         host: &PooledRemoteMachine,
         hosts: &[&PooledRemoteMachine],
         remotes: &[&RemoteMachine],
     ) -> Self {
+        let is_here = |remote: &&RemoteMachine| remote.metadata.namespace == host.metadata.namespace;
+        let here: Vec<_> = remotes.iter().copied().filter(is_here).collect();
         Self {
             host: host.clone(),
-            state: Inventory::new(hosts, remotes).state(host),
+            state: Inventory::new(hosts, &here).state(host),
             holder: remotes.iter().copied().find(|remote| is_reserved_for(host, remote)).cloned(),
             user: remotes.iter().copied().find(|remote| is_bound_to(host, remote)).cloned(),
         }
@@ -40,13 +42,17 @@ pub(super) async fn observe(
     reconcile: &Reconcile<PooledRemoteMachine>,
 ) -> anyhow::Result<ObservedHost> {
     let namespace = &reconcile.key.namespace;
-    let remotes = reconcile.list_here(&controller.remotes, &[]).await?;
+    let mut remotes = reconcile.list_here(&controller.remotes, &[]).await?;
     // Other hosts affect only conditions, so they are never read live.
     let hosts = controller.hosts.list(namespace, &[]);
     let host = &reconcile.object;
+    let is_used = remotes.iter().any(|it| is_same_host(host, &it.fact));
+    if let Some(key) = borrowing_machine(host) {
+        remotes.extend(reconcile.get(&controller.remotes, &key).await?);
+    }
     Ok(ObservedHost {
         pool: Observed::of(host, &facts(&hosts), &facts(&remotes)),
-        is_used: remotes.iter().any(|it| is_same_host(host, &it.fact)),
+        is_used,
         task: controller.tasks.of(&reconcile.key, host.metadata.uid.as_deref().unwrap_or_default()),
         now: reconcile.now,
     })

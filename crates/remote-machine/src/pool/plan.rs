@@ -6,10 +6,10 @@ use kube::ResourceExt as _;
 use reconcile::{ConditionStatus, Event, Plan};
 
 use super::decide::{Step, decide};
-use super::inventory::is_dirty;
+use super::inventory::{is_dirty, is_reserved};
 use super::observe::Observed;
 use super::{status, writes};
-use crate::names::MARK_CLEAN;
+use crate::names::{MARK_CLEAN, MARK_REINSTALLED};
 
 /// What follows from an observation.
 pub fn plan(observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
@@ -37,8 +37,21 @@ pub(super) fn of_reservation<A>(observed: &Observed) -> Plan<PooledRemoteMachine
             let event = is_dirty(host).then(|| Event::normal(events::MARKED_CLEAN, &*message));
             Plan {
                 events: event.into_iter().collect(),
-                ..write("MarkClean", &message, writes::mark_clean(host, false))
+                ..write("MarkClean", &message, writes::mark_clean(host))
             }
+        }
+        Step::MarkReinstalled => {
+            let event = if is_reserved(host) {
+                let message = format!(
+                    "annotation {MARK_REINSTALLED} has no effect on a reserved host; delete its Machine first"
+                );
+                Event::warning(events::STILL_RESERVED, message)
+            } else {
+                let message = format!("the host counts as new, because of annotation {MARK_REINSTALLED}");
+                Event::normal(events::MARKED_REINSTALLED, message)
+            };
+            let plan = write("MarkReinstalled", &event.message, writes::mark_reinstalled(host));
+            Plan { events: vec![event], ..plan }
         }
         // The driver writes the status without a guard, which could undo a reservation that has just been made.
         Step::Initialize => write("Initialize", "the host is not reserved", writes::release(host)),

@@ -13,6 +13,7 @@ pub(super) fn ready(observed: &Observed) -> Condition {
     let (is_ready, reason) = match observed.state {
         HostState::Free | HostState::SameProviderId(_) => (true, ready::FREE),
         HostState::Reserved(_) => (true, ready::RESERVED),
+        HostState::Used(_) => (true, ready::USED),
         HostState::NotClean => (false, ready::NOT_CLEAN),
         HostState::Invalid(_) => (false, ready::INVALID_SPEC),
         HostState::InUse(_) | HostState::Awaits(_) | HostState::Duplicate(_) => {

@@ -13,15 +13,15 @@ use reconcile::{Cache, Context, Controller, FieldManager, Plan, Reconcile, Trigg
 
 pub use plan::plan;
 
-use crate::pool::{facts, in_namespace};
+use crate::pool::grants::Grants;
 
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, concurrency: usize) {
     let templates = context.primary::<RemoteMachineTemplate>();
     let hosts = context.primary();
-    let spec = |host: &PooledRemoteMachine| host.spec.clone();
-    let triggers = Triggers::new().by(&hosts, in_namespace(templates.clone(), spec));
-    let controller = Arc::new(Templates { client: context.client().clone(), hosts });
+    let grants = Grants::watch(&context);
+    let triggers = grants.trigger(Triggers::new(), &hosts, &templates);
+    let controller = Arc::new(Templates { client: context.client().clone(), hosts, grants });
     reconcile::run(context, controller, templates, triggers, concurrency).await;
 }
 
@@ -35,6 +35,7 @@ struct Observed {
 struct Templates {
     client: kube::Client,
     hosts: Cache<PooledRemoteMachine>,
+    grants: Grants,
 }
 
 impl Controller for Templates {
@@ -50,10 +51,8 @@ impl Controller for Templates {
     const REPORTS_PAUSE: bool = false;
 
     async fn observe(&self, reconcile: &Reconcile<RemoteMachineTemplate>) -> anyhow::Result<Self::Observed> {
-        let pool = reconcile.object.spec.template.spec.as_ref().map(|spec| &spec.pool);
-        let hosts = reconcile.list_here(&self.hosts, &[]).await?;
-        let hosts: Vec<_> =
-            facts(&hosts).into_iter().filter(|host| Some(&host.spec.pool) == pool).cloned().collect();
+        let hosts = self.grants.hosts_of(&reconcile.object, &self.hosts).await;
+        let hosts: Vec<_> = hosts.iter().map(|host| host.fact.clone()).collect();
         let mut patched = reconcile.object.status.clone().filter(|status| {
             *status != Self::Status::default() && hosts.iter().all(|host| host.spec.capacity.is_empty())
         });

@@ -12,6 +12,7 @@ mod adoption;
 mod bootstrap;
 mod controllers;
 mod deletion;
+mod grants;
 mod job;
 mod keys;
 mod pool;

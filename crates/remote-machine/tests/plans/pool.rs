@@ -50,7 +50,7 @@ pub fn among(mut observed: Observed, hosts: &[PooledRemoteMachine], others: &[&R
 }
 
 /// The host after the only effect of a plan, which must name its version.
-fn after<A: std::fmt::Debug>(host: &PooledRemoteMachine, effects: &[Effect<A>]) -> PooledRemoteMachine {
+pub fn after<A: std::fmt::Debug>(host: &PooledRemoteMachine, effects: &[Effect<A>]) -> PooledRemoteMachine {
     let [
         Effect::PatchStatus { what, version, patch }
         | Effect::Patch { what, guard: Guard::Version(version), patch },

@@ -11,6 +11,7 @@
 mod competition;
 mod deletion;
 mod failures;
+mod grants;
 mod jump_host;
 mod keys;
 mod lifecycle;

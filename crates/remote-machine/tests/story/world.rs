@@ -1,5 +1,6 @@
 //! An API server with a Cluster, and a manager that works on it.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::{PooledRemoteMachine, RemoteMachine};
@@ -51,8 +52,9 @@ impl Process {
 }
 
 pub struct World {
-    pub bed: Reusable,
+    pub bed: Arc<Reusable>,
     pub client: Client,
+    pub ns: &'static str,
 }
 
 impl World {
@@ -64,6 +66,7 @@ impl World {
                 .apply_our_crds(&[
                     "remotemachines",
                     "pooledremotemachines",
+                    "poolgrants",
                     "remoteclusters",
                     "remotemachinetemplates",
                     "k0scontrolplanes",
@@ -73,14 +76,23 @@ impl World {
         };
         let bed = Reusable::take("management", Box::pin(start)).await.unwrap();
         let client = bed.client().await.unwrap();
-        let world = Self { bed, client };
+        Self::in_namespace(Arc::new(bed), client, NS).await
+    }
+
+    /// Another namespace of the same API server.
+    pub async fn team(&self, namespace: &'static str) -> Self {
+        Self::in_namespace(self.bed.clone(), self.client.clone(), namespace).await
+    }
+
+    async fn in_namespace(bed: Arc<Reusable>, client: Client, ns: &'static str) -> Self {
+        let world = Self { bed, client, ns };
         let namespace = Namespace {
-            metadata: kube::core::ObjectMeta { name: Some(NS.into()), ..Default::default() },
+            metadata: kube::core::ObjectMeta { name: Some(ns.into()), ..Default::default() },
             ..Default::default()
         };
         Api::<Namespace>::all(world.client.clone()).create(&PostParams::default(), &namespace).await.unwrap();
         world.apply(json!({
-            "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "metadata": {"name": "c", "namespace": NS},
+            "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "metadata": {"name": "c", "namespace": ns},
             "spec": {
                 "infrastructureRef": {"apiGroup": "infrastructure.cluster.x-k8s.io", "kind": "RemoteCluster", "name": "c"},
                 "controlPlaneRef": {"apiGroup": "controlplane.cluster.x-k8s.io", "kind": "K0smotronControlPlane", "name": "c"},
@@ -91,7 +103,7 @@ impl World {
     }
 
     pub async fn infrastructure(&self, provisioned: bool) {
-        let api: Api<cluster_api::Cluster> = Api::namespaced(self.client.clone(), NS);
+        let api: Api<cluster_api::Cluster> = Api::namespaced(self.client.clone(), self.ns);
         let status = json!({"status": {"initialization": {"infrastructureProvisioned": provisioned}}});
         api.patch_status("c", &PatchParams::default(), &Patch::Merge(&status)).await.unwrap();
     }
@@ -105,7 +117,7 @@ impl World {
     }
 
     pub async fn secret(&self, name: &str, key: &str, value: &str) {
-        self.apply(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": NS}, "stringData": {key: value}})).await;
+        self.apply(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": self.ns}, "stringData": {key: value}})).await;
     }
 
     /// Creates a Machine, its bootstrap data, an SSH key and a RemoteMachine, as Cluster API and a bootstrap provider
@@ -133,7 +145,7 @@ impl World {
         .await;
         self.apply(json!({
             "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine",
-            "metadata": {"name": name, "namespace": NS, "labels": {"cluster.x-k8s.io/cluster-name": "c"}},
+            "metadata": {"name": name, "namespace": self.ns, "labels": {"cluster.x-k8s.io/cluster-name": "c"}},
             "spec": {
                 "clusterName": "c",
                 "bootstrap": {
@@ -143,11 +155,11 @@ impl World {
                 "infrastructureRef": {"apiGroup": "infrastructure.cluster.x-k8s.io", "kind": "RemoteMachine", "name": name},
             },
         })).await;
-        let machine: Api<cluster_api::Machine> = Api::namespaced(self.client.clone(), NS);
+        let machine: Api<cluster_api::Machine> = Api::namespaced(self.client.clone(), self.ns);
         let uid = machine.get(name).await.unwrap().uid();
         self.apply(json!({
             "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "RemoteMachine",
-            "metadata": {"name": name, "namespace": NS, "labels": {"cluster.x-k8s.io/cluster-name": "c", "rack": "r1"}, "ownerReferences": [
+            "metadata": {"name": name, "namespace": self.ns, "labels": {"cluster.x-k8s.io/cluster-name": "c", "rack": "r1"}, "ownerReferences": [
                 {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "name": name, "uid": uid, "controller": true}]},
             "spec": spec,
         })).await;
@@ -157,13 +169,13 @@ impl World {
     pub async fn pooled_host(&self, name: &str, port: u16) {
         self.apply(json!({
             "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "PooledRemoteMachine",
-            "metadata": {"name": name, "namespace": NS, "labels": {"host": name}},
+            "metadata": {"name": name, "namespace": self.ns, "labels": {"host": name}},
             "spec": {"pool": "p", "machine": {"address": "127.0.0.1", "port": port, "sshKeyRef": {"name": name}}},
         })).await;
     }
 
     pub fn hosts(&self) -> Api<PooledRemoteMachine> {
-        Api::namespaced(self.client.clone(), NS)
+        Api::namespaced(self.client.clone(), self.ns)
     }
 
     /// Waits until the condition `Ready` of a pooled host has this reason.
@@ -190,7 +202,7 @@ impl World {
     }
 
     pub fn remotes(&self) -> Api<RemoteMachine> {
-        Api::namespaced(self.client.clone(), NS)
+        Api::namespaced(self.client.clone(), self.ns)
     }
 
     /// Status, reason and message of a condition.
@@ -255,7 +267,7 @@ impl World {
     }
 
     pub async fn events(&self) -> String {
-        let api: Api<k8s_openapi::api::events::v1::Event> = Api::namespaced(self.client.clone(), NS);
+        let api: Api<k8s_openapi::api::events::v1::Event> = Api::namespaced(self.client.clone(), self.ns);
         let events = api.list(&ListParams::default()).await.unwrap();
         let lines = events.items.into_iter().map(|event| {
             format!("{} {}\n", event.reason.unwrap_or_default(), event.note.unwrap_or_default())

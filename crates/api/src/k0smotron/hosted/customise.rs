@@ -85,7 +85,8 @@ impl PodTemplate {
 /// PodDisruptionBudgets of control plane and etcd pods.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PodDisruptionBudget {
-    /// Whether they are created. Default: for each StatefulSet with more than one replica.
+    /// Whether they are created. Default: for each StatefulSet with more than one replica, and for the only copy of
+    /// the data if that cannot leave its node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
 }

@@ -53,7 +53,8 @@ pub struct HostedControlPlaneSpec {
     /// or newer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gateway: Option<Gateway>,
-    /// The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted.
+    /// The data volume of the control plane pods. Default: a PVC if it holds sqlite and the cluster has no time to
+    /// live, and otherwise an emptyDir, whose data is lost when the pod is deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub persistence: Option<Persistence>,
     /// Where the state of the cluster is stored. Default: etcd in separate pods. The type cannot be changed later.

@@ -43,7 +43,7 @@ condition! {
                   ingress controller's own.",
         next: "The controller tries again at least once a minute.",
         remedy: "Enable TLS passthrough in the ingress controller, or set the TLS mode of the Gateway's \
-                 listener to Passthrough. See docs/one-address.md.",
+                 listener to Passthrough. See docs/hosted/networking.md#one-address-for-many-clusters.",
     }
     WAITING_FOR_ADDRESS "WaitingForAddress" {
         meaning: "The Service of the API has no address yet.",
@@ -70,6 +70,7 @@ condition! {
     NODE_PORT_TAKEN "NodePortTaken" {
         meaning: "Another Service uses a node port that the spec asks for.",
         next: "The controller tries again until the port is free.",
-        remedy: "Choose another port in spec.service, or delete the Service that uses this port.",
+        remedy: "Choose another port in spec.service, set spec.service.portAllocation to Auto, or delete the \
+                 Service that uses this port.",
     }
 }

@@ -12,6 +12,7 @@ use crate::failure::{Failure, Reason};
 use crate::host::{Access, CleanUp, CleanedUp, Leave, clean_up};
 use crate::owner::Owner;
 use crate::pool::Pools;
+use crate::pool::inventory::borrower;
 use crate::ssh::Connection;
 use crate::tasks::{State, Work};
 
@@ -28,15 +29,14 @@ pub(in crate::pool) async fn act(
         pools.tasks.cancel(key);
         return Ok(true);
     };
-    let remote =
-        RemoteMachine { metadata: host.metadata.clone(), spec: host.spec.machine.to_spec(), status: None };
+    let remote = crate::machine::login_of(host);
     let access = crate::machine::access(&pools.client, &remote).await?.ok_or_else(|| {
         Failure::new(
             Reason::SSHKeyMissing,
             "the SSH key or the host key of spec.machine is missing or invalid",
         )
     });
-    let job = job(pending, &remote);
+    let job = job(pending, &remote, borrower(host));
     let queue = pools.turns.of(&host.namespace().unwrap_or_default());
     let work = if action == Action::Await { Work::LogIn } else { Work::CleanUp };
     pools.tasks.start(key, &host.uid().unwrap_or_default(), work, &input(host), None, |_| async move {
@@ -64,12 +64,14 @@ async fn until_it_answers(access: &Access, queue: &Queue) -> Result<State, Failu
     }
 }
 
-/// The cleanup touches only a host that still has the mark of that RemoteMachine, in the pool's own namespace.
-fn job(pending: Pending, remote: &RemoteMachine) -> CleanUp {
+/// The cleanup touches only a host that still has the mark of that RemoteMachine, in the pool's own namespace or in the one
+/// to which the host was lent.
+fn job(pending: Pending, remote: &RemoteMachine, borrower: Option<&str>) -> CleanUp {
+    let namespace = borrower.or(remote.metadata.namespace.as_deref()).unwrap_or_default();
     let mut parts = pending.owner.rsplit('/');
     let (uid, name) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
     CleanUp {
-        owner: Owner::new(&remote.namespace().unwrap_or_default(), name, uid, None),
+        owner: Owner::new(namespace, name, uid, None),
         provisioned: false,
         marked: true,
         begun: true,

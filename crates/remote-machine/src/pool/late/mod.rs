@@ -1,5 +1,6 @@
 //! A host that did not answer when its RemoteMachine was deleted is cleaned when it returns. Until then its k0s
-//! would take requests from the load balancer, and fail them.
+//! would take requests from the load balancer, and fail them. So is a host whose RemoteMachine in another namespace has gone
+//! without cleaning it.
 
 mod act;
 #[cfg(test)]
@@ -8,10 +9,10 @@ mod turns;
 
 use api::reasons::pooled_remote_machine::{clean, events};
 use api::remote_machine::CleanUpPolicy;
-use api::{PooledRemoteMachine, PooledRemoteMachineStatus};
+use api::{PooledRemoteMachine, PooledRemoteMachineStatus, RemoteMachine};
 use jiff::Timestamp;
 use kube::ResourceExt as _;
-use reconcile::{Effect, Event, Plan, Requeue};
+use reconcile::{Effect, Event, Key, Plan, Requeue};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -20,18 +21,18 @@ use crate::facts::CleanUpFacts;
 use crate::failure::{Failure, Reason};
 use crate::host::CleanUp;
 use crate::machine::retry;
-use crate::names::{NOT_CLEAN, PENDING_CLEAN_UP};
+use crate::names::{HOST_OWNER, LOAN, NOT_CLEAN, PENDING_CLEAN_UP};
 use crate::tasks::{State, Task, Work};
 pub(super) use act::act;
 pub(super) use turns::Turns;
 
 /// What only the deleted RemoteMachine knew. Login and commands come from the spec, where users can correct them.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Pending {
-    owner: String,
-    working_dir: String,
-    facts: CleanUpFacts,
+    pub(crate) owner: String,
+    pub(crate) working_dir: String,
+    pub(crate) facts: CleanUpFacts,
 }
 
 impl From<CleanUp> for Pending {
@@ -41,6 +42,21 @@ impl From<CleanUp> for Pending {
 }
 
 impl Pending {
+    pub(crate) fn of_loan(host: &PooledRemoteMachine) -> Option<Self> {
+        serde_json::from_str(host.annotations().get(LOAN)?).ok()
+    }
+
+    pub(crate) fn remote_machine(&self) -> Key {
+        let mut parts = self.owner.split('/');
+        Key::new(parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
+    }
+
+    /// Whether this is the RemoteMachine that the record names, or its restored copy.
+    pub(crate) fn is_owed_by(&self, remote: &RemoteMachine) -> bool {
+        Key::new(remote.namespace().unwrap_or_default(), remote.name_any()) == self.remote_machine()
+            && remote.annotations().get(HOST_OWNER) == Some(&self.owner)
+    }
+
     /// A user who has written their own reason into `not-clean` wants the host to be left alone.
     fn of(host: &PooledRemoteMachine) -> Option<Self> {
         let spec = host.spec.machine.to_spec();
@@ -105,11 +121,7 @@ pub(super) fn plan(observed: &ObservedHost) -> Plan<PooledRemoteMachineStatus, A
             let why = "the host is reachable again, and its cleanup has run";
             return Plan {
                 events: vec![Event::normal(events::CLEANED, why)],
-                ..only(
-                    "MarkClean",
-                    why,
-                    writes::mark_clean(host, host.spec.machine.clean_up_commands.is_none()),
-                )
+                ..only("MarkClean", why, writes::mark_cleaned(host, Pending::of(host).as_ref()))
             };
         }
         Some((State::K0sLeft | State::NotOurs { .. }, _)) => {
