@@ -110,6 +110,10 @@ pub fn pod(mut object: DynamicObject) -> anyhow::Result<PodFact> {
     // Pod templates are JSON, and these two questions are asked of them too.
     let (main, config) = (main_container(&object.data["spec"]), config_secret(&object.data["spec"]));
     let [name, image] = ["name", "image"].map(|key| main[key].as_str().unwrap_or_default().to_owned());
+    // The containers are most of a pod, and each change of its status would decode them again.
+    if let Some(spec) = object.data["spec"].as_object_mut() {
+        spec.retain(|field, _| matches!(field.as_str(), "initContainers" | "nodeName" | "volumes"));
+    }
     let (spec, status): (PodSpec, PodStatus) = (take(&mut object, "spec")?, take(&mut object, "status")?);
     let ObjectMeta { labels, annotations, deletion_timestamp, deletion_grace_period_seconds, .. } =
         object.metadata;
