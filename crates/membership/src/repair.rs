@@ -111,6 +111,7 @@ fn may_go(members: &Members, one: &Controller, replicas: usize) -> Result<(), Ca
         Role::Former if members.has_live_voter() => Ok(()),
         Role::Former => Err(Cause::OnlyController(one.name())),
         Role::Joiner if is_dispensable(members.facts, one.machine) => Ok(()),
+        // It keeps its time to join, because destroying a host just as it joins can break the quorum.
         Role::Joiner => Err(one.machine.joining(members.facts.now)),
         Role::Voter if one.machine.skip_leave => Err(Cause::SkipsLeave(one.name())),
         Role::Voter if members.voters() == 1 => Err(Cause::OnlyController(one.name())),

@@ -160,6 +160,8 @@ pub fn template(desired: &Desired<'_>, discovered: &Discovered<'_>, config_secre
             "serviceAccountName": desired.spec.desired_service_account(),
             FORMER_SERVICE_ACCOUNT: desired.spec.desired_service_account(),
             "imagePullSecrets": desired.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
+            // k0s stops its controllers, the API server and kine, in that order. It waits five seconds
+            // for an API server with watchers before 1.36, and from then on up to 20 for a followed log.
             "terminationGracePeriodSeconds": 60,
             "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}, "sysctls": sysctls},
             "affinity": affinity(&json!(desired.metadata.control_plane_selector())),

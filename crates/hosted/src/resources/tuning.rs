@@ -8,6 +8,10 @@ use crate::desired::Desired;
 /// konnectivity keep Go's default, because their small heaps would be collected all the time while data passes through.
 /// The Kubernetes components cannot get values of their own, because shells drop variables with a hyphen in their name,
 /// and `k0s` in the image with shared binaries is a shell script.
+///
+/// With 80 Nodes and 1,800 Pods, k0s 1.36.3 and etcd had 765 MiB of anonymous memory at 100, 621 MiB at 60
+/// and 580 MiB at 50. Creating those objects took 8% more CPU at 60, and 12% more at 50. These figures are
+/// from a single run, and vary by a tenth.
 const COLLECTOR: &str = r#"if [ -z "${GOGC:-}${GOMEMLIMIT:-}" ]; then
   export GOGC=60 KINE_GOGC="${KINE_GOGC:-100}" KONNECTIVITY_GOGC="${KONNECTIVITY_GOGC:-100}"
 fi

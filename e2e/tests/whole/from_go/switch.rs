@@ -42,6 +42,8 @@ pub async fn forward(run: &TestRun, metal: &TestRun) -> Result<()> {
 
 pub async fn back(run: &TestRun, metal: &TestRun) -> Result<()> {
     let switch = async {
+        // The script turns off conversion for the kinds that Go cannot convert, or their v1beta1 would
+        // fail. It cannot use `clusterctl upgrade`, because Go's metadata does not list 3.0.
         follow_the_guide(run, "Go back").await?;
         testbed::cluster_api::available(&run.bed.cluster, NAMESPACE).await?;
         for cluster in hosted_clusters(run).await? {

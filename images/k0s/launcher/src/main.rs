@@ -3,7 +3,12 @@
 //! Two things stop k0s if it is not root. It gives its kubeconfigs to the users of its components, and tolerates only the
 //! answer "not supported". And it sets the modes of its directories, although a volume belongs to another user. The launcher
 //! installs seccomp filters that answer these calls, and then becomes the program. The filters need no privilege, add to that
-//! of the container, and are inherited by all children.
+//! of the container, and are inherited by all children. They also keep k0s from making unpacked binaries
+//! executable, so the launcher works only beside the shared ones.
+//!
+//! Two changes in k0s would make the launcher unnecessary. `cmd/controller/certificates.go` would set the
+//! owner of a kubeconfig only if k0s is root, as it does for keys. And `internal/pkg/dir/dir.go` would ignore
+//! `EPERM` for a directory that exists, unless k0s is root.
 
 use std::process::ExitCode;
 
