@@ -8,6 +8,8 @@ const PUBLIC_KEY: &str = "PUBLIC KEY";
 
 /// Generates the key pair for Secret `<name>-sa`. `tls.crt` is the public key (`PUBLIC KEY`), and `tls.key` the private
 /// RSA key, as Cluster API stores them. k0s calls them `sa.pub` and `sa.key`.
+///
+/// Unlike the keys of the CAs, it is RSA because the identity services of clouds may accept nothing else.
 pub fn generate_service_account() -> Result<PemPair, PkiError> {
     let (pair, pem) = key::generate(KeyKind::Rsa2048)?;
     let public = pem_blocks::encode(PUBLIC_KEY, &pair.subject_public_key_info());

@@ -3,6 +3,9 @@
 //! k0s applies the copy of the controller that leads, so during a rollout an old and a new manifest may take turns. All
 //! settings are therefore in the template of the pods. Pods with new settings are Ready only when they have logged in
 //! and their node reaches the endpoint, so that one with the former settings stays if the new ones do not work.
+//!
+//! After a `clientImage` that cannot be pulled is reverted, the leader may still have the manifest with that
+//! image. One client may then be missing until another controller leads.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -235,6 +235,9 @@ fn protected() -> Value {
 }
 
 /// Without a namespace, `paramRef` means that of the request; for a Namespace, that is itself.
+///
+/// While an API server cannot list the kind of the parameter, each binding that matches a deletion delays
+/// it by up to a second, even if nothing is protected.
 fn each_protected() -> Value {
     json!({"selector": protected(), "parameterNotFoundAction": "Allow"})
 }
