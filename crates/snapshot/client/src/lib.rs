@@ -30,7 +30,6 @@ use snapshot_jobs::{JobFacts, PodFacts};
 
 pub use control_plane::{ControlPlane, backup_ready};
 pub use jobs::{JobState, create_job, remove_job, remove_task, start_job};
-pub use readiness::TAKEN_WITH;
 pub use sealing::{seal, unseal};
 pub use secrets::Opened;
 pub use sessions::{SERVICE_ACCOUNT, use_sts};

@@ -8,6 +8,7 @@
 use api::Snapshot;
 use api::backup::{Backup, S3};
 use api::reasons::snapshot::{backup_ready as reasons, ready};
+use api::snapshot::TAKEN_WITH;
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use reconcile::{Condition, ConditionStatus, Key, clock};
@@ -16,8 +17,6 @@ use crate::control_plane::{is_in_place, own};
 use crate::verdicts::{Question, Verdict};
 use crate::{ControlPlane, Snapshots, backup_ready, is_ready};
 
-/// An annotation of a Snapshot, with the value of [`Snapshots::fingerprint`] when it was taken.
-pub const TAKEN_WITH: &str = "k0smotron.io/taken-with";
 /// As in the alert. No Job runs longer.
 const GRACE: SignedDuration = SignedDuration::from_hours(1);
 

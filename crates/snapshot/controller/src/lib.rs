@@ -1,8 +1,8 @@
 //! Takes Snapshots, on request and by schedule, and deletes old ones. Keeps what the Snapshot before a deletion needs.
 //!
 //! Promises: a Snapshot is Ready only after its file was read back (S-1). Jobs get presigned URLs, never the credentials
-//! of a store (S-3). Only retention deletes files, and only after a newer success (S-4). Between two Snapshots there are
-//! no requests (S-5).
+//! of a store (S-3). Files are deleted only on request, or by retention after a newer success (S-4). Between two
+//! Snapshots there are no requests (S-5).
 //!
 //! Does not restore, and never connects to a store. The controller of a control plane writes its `BackupReady`.
 

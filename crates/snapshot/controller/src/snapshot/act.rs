@@ -8,14 +8,14 @@ use api::Snapshot;
 use api::backup::S3;
 use api::reasons::snapshot::ready::{JOB_FAILED, ROLE_UNAVAILABLE, SECRET_UNUSABLE};
 use api::records::image_of;
-use api::snapshot::{Database, FAILED, KEEP, Stored};
+use api::snapshot::{Database, FAILED, KEEP, PURGE, Stored, TAKEN_WITH};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Resource as _, ResourceExt as _};
 use pki::Keyring;
 use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value, without_slot};
 use serde_json::{Value, json};
-use snapshot_client::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
+use snapshot_client::{Opened, remove_job, seal, start_job, unseal};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
 use snapshot_jobs::{Objects, Request, Source, Work};
 use workload::KUBE_SYSTEM;
@@ -41,7 +41,7 @@ struct Actor<'a> {
     namespace: &'a str,
 }
 
-/// An error that another attempt would repeat fails the Snapshot.
+/// An error that another attempt would repeat fails the Snapshot, or its purge.
 pub(super) async fn act(
     taker: &Taker,
     reconcile: &Reconcile<Snapshot>,
@@ -55,7 +55,7 @@ pub(super) async fn act(
         .as_ref()
         .err()
         .and_then(|error| refusal_in(error, is_elsewhere))
-        .filter(|_| observed.snapshot.is_pending())
+        .filter(|_| observed.snapshot.is_pending() || observed.snapshot.is_to_be_purged())
     {
         Some(refusal) => actor.fail(&refusal).await,
         None => result,
@@ -103,17 +103,7 @@ impl Actor<'_> {
             }
             Action::Keep => self.patch(json!({"metadata": {"annotations": {KEEP: "true"}}})).await,
             Action::Fail(refusal) => self.fail(refusal).await,
-            Action::RemoveJob(stage) => {
-                let job = observed.job(*stage).context("there is no Job")?;
-                let place = observed.place(taker)?;
-                remove_job(
-                    place.client(),
-                    &reconcile.in_cluster(place),
-                    &stage.job(&observed.snapshot),
-                    &job.uid,
-                )
-                .await
-            }
+            Action::RemoveJob(stage) => self.remove(*stage).await,
             Action::RemoveRecord => {
                 self.leave_node().await?;
                 reconcile.delete(&secret, &self.record()?.1).await
@@ -171,10 +161,18 @@ impl Actor<'_> {
         let snapshot = &self.observed.snapshot;
         if stage == Stage::DeleteFiles {
             let stored = snapshot.spec.stored.as_ref().context("there is no file")?;
-            let backup = self.observed.subject.as_ref().and_then(|subject| subject.backup.as_ref());
-            let backup = backup.context("there is no spec.backup")?;
-            let path = retention::present_path(backup, stored).context("the file is in another folder")?;
-            let store = self.store(&backup.s3).await?;
+            // A purge needs no cluster, and also reaches the files in a former store.
+            let (s3, path) = if snapshot.is_to_be_purged() {
+                (&stored.s3, stored.path.clone())
+            } else {
+                let backup = self.observed.subject.as_ref().and_then(|subject| subject.backup.as_ref());
+                let backup = backup.context("there is no spec.backup")?;
+                (
+                    &backup.s3,
+                    retention::present_path(backup, stored).context("the file is in another folder")?,
+                )
+            };
+            let store = self.store(s3).await?;
             // The manifest goes first, so that none in the bucket names a missing file.
             let paths = [manifest_path(&path), path];
             return self
@@ -267,7 +265,18 @@ impl Actor<'_> {
 
     async fn fail(&self, refusal: &Refusal) -> anyhow::Result<bool> {
         let text = cluster_api::shortened(&refusal.to_string(), LONGEST_FAILURE);
-        self.patch(json!({"metadata": {"annotations": {FAILED: text}}})).await
+        // The next request for a purge must not meet the Job of this one.
+        if self.observed.job(Stage::DeleteFiles).is_some() {
+            self.remove(Stage::DeleteFiles).await?;
+        }
+        let key = if self.observed.snapshot.is_pending() { FAILED } else { PURGE };
+        self.patch(json!({"metadata": {"annotations": {key: text}}})).await
+    }
+
+    async fn remove(&self, stage: Stage) -> anyhow::Result<bool> {
+        let job = self.observed.job(stage).context("there is no Job")?;
+        let (place, name) = (self.observed.place(self.taker)?, stage.job(&self.observed.snapshot));
+        remove_job(place.client(), &self.reconcile.in_cluster(place), &name, &job.uid).await
     }
 
     async fn patch(&self, patch: Value) -> anyhow::Result<bool> {

@@ -1,6 +1,6 @@
 //! The next step of a Snapshot. The first rule that applies decides.
 //!
-//! 1. Nothing is done for the cluster of another manager.
+//! 1. Nothing is done for the cluster of another manager. A purge needs no cluster, so every manager carries it out.
 //!
 //! While it is being taken:
 //!
@@ -13,11 +13,14 @@
 //! Once it is stored or has failed:
 //!
 //! 4. Its Jobs and its record are deleted. If it has writes that a restore has undone, it is marked to be kept.
-//! 5. If retention wants it gone, a Job deletes the files, and then the Snapshot is deleted. That Job is stopped if the
+//! 5. If a user asks for a purge, a Job deletes the files, and then the Snapshot is deleted. A failure ends that request.
+//! 6. If retention wants it gone, a Job deletes the files, and then the Snapshot is deleted. That Job is stopped if the
 //!    Snapshot is needed again. After a failure it is repeated when a newer Snapshot is Ready.
 
+use api::reasons::snapshot::events::NOT_DELETED;
 use api::reasons::snapshot::ready::{CLUSTER_NOT_FOUND, DATABASE_UNAVAILABLE, JOB_FAILED, NOT_CONFIGURED};
 use api::snapshot::{BEFORE_DELETION, Database, FINAL, FORMAT, Stored};
+use api::time_to_live::{DELETION_PROTECTION, is_protected};
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -32,7 +35,7 @@ use super::observe::Observed;
 use super::record::{AttemptRecord, Stage};
 use super::source::Blocker;
 use crate::retention;
-use crate::subject::State;
+use crate::subject::{State, Subject};
 
 /// A Snapshot may be applied together with the change of its cluster, which passes through other controllers first.
 pub const FOR_SPEC: SignedDuration = SignedDuration::from_secs(15);
@@ -64,6 +67,7 @@ pub enum Action {
     Advance(Box<AttemptRecord>),
     /// Writes `spec.stored`.
     Complete,
+    /// Ends the Snapshot for good, or the request for its purge.
     Fail(Refusal),
     RemoveJob(Stage),
     RemoveRecord,
@@ -72,7 +76,8 @@ pub enum Action {
 }
 
 pub fn decide(observed: &Observed) -> Step {
-    if (observed.is_filtered && observed.subject.is_none())
+    let is_purged = observed.snapshot.is_to_be_purged() && !observed.snapshot.is_pending();
+    if (observed.is_filtered && observed.subject.is_none() && !is_purged)
         || observed.snapshot.metadata.deletion_timestamp.is_some()
     {
         return Step::Settled;
@@ -249,6 +254,9 @@ fn finished(observed: &Observed) -> Step {
     if observed.record.is_some() {
         return Step::Act(Action::RemoveRecord);
     }
+    if observed.snapshot.is_to_be_purged() {
+        return purge(observed);
+    }
     let (name, subject, all) = (observed.snapshot.name_any(), observed.subject.as_ref(), &observed.siblings);
     let next = subject.and_then(|subject| retention::next_to_expire(subject, &observed.neighbours, all));
     let has_expired = next.is_some_and(|next| next.name_any() == name);
@@ -275,6 +283,33 @@ fn finished(observed: &Observed) -> Step {
             Step::NotDeleted(why.to_string())
         }
         Some(_) => Step::Act(Action::RemoveJob(Stage::DeleteFiles)),
+    }
+}
+
+fn purge(observed: &Observed) -> Step {
+    let (snapshot, refuse) = (&observed.snapshot, |why: String| fail(Refusal(NOT_DELETED, why)));
+    let needs_it = |it: &&Subject| it.state == State::Restoring && it.restore == snapshot.metadata.name;
+    match observed.job(Stage::DeleteFiles).map(|job| &job.outcome) {
+        Some(Outcome::Done(_)) => Step::Delete,
+        Some(Outcome::Failed(why)) => refuse(why.to_string()),
+        Some(Outcome::Running { message, requeue }) => {
+            Step::Follow(Stage::DeleteFiles, message.clone(), *requeue)
+        }
+        None if is_protected(&snapshot.metadata) => {
+            refuse(format!("The Snapshot is protected; remove its label {DELETION_PROTECTION}"))
+        }
+        None if snapshot.spec.stored.is_none() => Step::Delete,
+        None if snapshot.own_file().is_none() => refuse(
+            "Its file was not stored by this Snapshot; delete the Snapshot, and the file with the store's tools".to_owned(),
+        ),
+        None if let Some(Subject { cluster, .. }) = observed.neighbours.iter().find(needs_it) => {
+            refuse(format!("Cluster {cluster} is being restored from it; try again afterwards"))
+        }
+        None => match observed.hosting_blocker() {
+            Some(Blocker::NotYet(why)) => Step::Wait((*why).to_owned()),
+            Some(Blocker::Never(refusal)) => fail(refusal.clone()),
+            None => Step::Act(Action::StartJob(Stage::DeleteFiles)),
+        },
     }
 }
 

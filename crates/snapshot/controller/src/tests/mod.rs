@@ -2,6 +2,7 @@
 
 mod hosting;
 mod keyring;
+mod purge;
 mod release;
 mod retention;
 mod schedule;
