@@ -36,8 +36,19 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         control_plane.kind.kind,
         name(&control_plane.object)
     );
+    let stored = take(management, cluster, options.to.as_deref(), options.timeout).await?;
+    output::result(&format!("{}\n", name(&stored)))
+}
+
+/// Requests a Snapshot, and returns it when it is Ready.
+pub async fn take(
+    management: &Management,
+    cluster: &str,
+    to: Option<&str>,
+    limit: Duration,
+) -> Result<Value> {
     let snapshots = kind::<Snapshot>();
-    let metadata = match &options.to {
+    let metadata = match to {
         Some(name) => json!({"name": name}),
         None => json!({"generateName": format!("{cluster}-")}),
     };
@@ -58,15 +69,18 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         progress.show(&step(ready));
         Ok(None)
     });
-    let stored = tokio::time::timeout(options.timeout, stored).await.ok().with_context(|| {
+    let stored = tokio::time::timeout(limit, stored).await.ok().with_context(|| {
         let describe = management.command("describe", cluster);
-        format!("Snapshot {name} is still under way after {:?}; see `{describe}`", options.timeout)
+        format!("Snapshot {name} is still under way after {limit:?}; see `{describe}`")
     })??;
-    let s3: api::backup::S3 =
-        serde_json::from_value(stored["spec"]["stored"]["s3"].clone()).unwrap_or_default();
-    let place = s3.place(text(&stored, "/spec/stored/path"));
-    output::note(&format!("Stored and read back: {place} ({})", size(&stored)));
-    output::result(&format!("{name}\n"))
+    output::note(&format!("Stored and read back: {} ({})", place(&stored), size(&stored)));
+    Ok(stored)
+}
+
+/// Where its file is.
+pub fn place(snapshot: &Value) -> String {
+    let s3: api::backup::S3 = from_value(snapshot["spec"]["stored"]["s3"].clone()).unwrap_or_default();
+    s3.place(text(snapshot, "/spec/stored/path"))
 }
 
 /// A condition as a line of progress.

@@ -1,5 +1,8 @@
 //! The command `down`.
 
+pub mod purge;
+mod remains;
+
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -30,9 +33,19 @@ pub struct Options {
     /// How long to wait until they are gone; with 0, the deletion is only begun
     #[arg(long, default_value = "10m", value_parser = api::time_to_live::parse)]
     timeout: Duration,
+    /// Also delete their PVCs, kept Secrets, Snapshots and the files of those, even if the clusters are already gone. No
+    /// Snapshot is taken first
+    #[arg(long)]
+    purge: bool,
+    /// Purge without asking
+    #[arg(long, short, requires = "purge")]
+    yes: bool,
 }
 
 pub async fn run(management: &Management, options: &Options) -> Result<()> {
+    if options.purge {
+        return Box::pin(purge::run(management, options)).await;
+    }
     // A mistake in one name deletes nothing.
     let found = try_join_all(options.names.iter().map(|target| find(management, target))).await?;
     let chosen = found.iter().map(to_delete).collect::<Result<Vec<_>>>()?;
@@ -41,10 +54,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     }
     let each = found.iter().zip(chosen).map(async |(found, (kind, object))| {
         management.delete(&kind, object).await?;
-        if let Some(path) = found.hosted.as_ref().and_then(|it| crate::access::lasting_path(it).ok()) {
-            // There is none unless `up` has run on this computer.
-            let _ = std::fs::remove_file(path);
-        }
+        remove_kubeconfig(found);
         if options.timeout.is_zero() {
             output::note(&format!("Cluster {} is being deleted.", name(object)));
             return Ok(());
@@ -54,12 +64,23 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
             report_volumes(management, hosted).await;
         }
         report_keys(management, name(object)).await;
+        report_snapshots(management, name(object)).await;
         anyhow::Ok(())
     });
-    let failures: Vec<_> =
-        join_all(each).await.iter().filter_map(|it| it.as_ref().err()).map(output::cause).collect();
+    all_succeeded(&join_all(each).await)
+}
+
+fn all_succeeded(results: &[Result<()>]) -> Result<()> {
+    let failures: Vec<_> = results.iter().filter_map(|it| it.as_ref().err()).map(output::cause).collect();
     ensure!(failures.is_empty(), "{}", failures.join("\n"));
     Ok(())
+}
+
+fn remove_kubeconfig(found: &Found) {
+    if let Some(path) = found.hosted.as_ref().and_then(|it| crate::access::lasting_path(it).ok()) {
+        // There is none unless `up` or `clone` has run on this computer.
+        let _ = std::fs::remove_file(path);
+    }
 }
 
 /// The object with which everything else is deleted.
@@ -93,8 +114,12 @@ fn ensure_unprotected(
     let name = name(object);
     ensure!(
         label(object, DELETION_PROTECTION).is_none_or(|it| it == "false") || is_deleting(object),
-        "cluster {name} is protected from deletion, so nothing was deleted; to lift that, run `{}`",
-        kubectl(&format!("label {}.{}", kind.plural, kind.group), &format!("{name} {DELETION_PROTECTION}-"))
+        "{} {name} is protected from deletion, so nothing was deleted; to lift that, run `{}`",
+        kind.kind.to_lowercase(),
+        kubectl(
+            format!("label {}.{}", kind.plural, kind.group).trim_end_matches('.'),
+            &format!("{name} {DELETION_PROTECTION}-")
+        )
     );
     Ok(())
 }
@@ -222,6 +247,19 @@ async fn report_keys(management: &Management, cluster: &str) {
         output::note(&format!(
             "Its encryption keys are kept, because its stored Secrets are unreadable without them. Once that data is gone: {}",
             management.kubectl("delete secret", name(&keys))
+        ));
+    }
+}
+
+async fn report_snapshots(management: &Management, cluster: &str) {
+    // Whoever may not list Snapshots need not hear of them.
+    let all = management.list(&kind::<api::Snapshot>(), "").await.unwrap_or_default();
+    let names: Vec<_> = crate::backup::of_cluster(&all, cluster).into_iter().map(name).collect();
+    if !names.is_empty() {
+        output::note(&format!(
+            "Its Snapshots are kept, with their files: {}. To delete those too: {} --purge",
+            names.join(", "),
+            management.command("down", cluster)
         ));
     }
 }
