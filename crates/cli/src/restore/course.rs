@@ -3,7 +3,7 @@
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::{reconciled, restoring};
 use api::reasons::k0s_control_plane::restoring::WAITING_FOR_MACHINE_DELETION;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::backup::step;
 use crate::object::{condition, is_true, text};
@@ -46,6 +46,8 @@ pub struct Course {
     pub keeps_identity: bool,
     stage: Stage,
     confirmed: Option<String>,
+    /// The last message that was shown, and the part of it that was new.
+    told: (String, String),
 }
 
 impl Course {
@@ -83,7 +85,7 @@ impl Course {
             None => self.stage >= Stage::Checking,
         };
         if reason == restoring::RESTORED.name && has_run {
-            return Next::Done(message.into());
+            return Next::Done(self.news(message));
         }
         // A refusal that offers a value is about another Snapshot.
         if reason == restoring::REFUSED.name && offered.is_none() && self.stage <= Stage::Checking {
@@ -119,7 +121,19 @@ impl Course {
         if shown["status"] == "True" {
             self.reach(if reason == restoring::CHECKING.name { Stage::Checking } else { Stage::Running });
         }
-        Next::Wait(step(shown))
+        Next::Wait(step(&json!({"reason": reason, "message": self.news(message)})))
+    }
+
+    /// A warning stands at the beginning of every message of a restore, and the user needs to read it only once.
+    fn news(&mut self, message: &str) -> String {
+        if self.told.0 != message {
+            let mut rest = message;
+            for told in self.told.0.split_inclusive("; ").filter(|it| it.ends_with("; ")) {
+                rest = rest.strip_prefix(told).unwrap_or(rest);
+            }
+            self.told = (message.to_owned(), rest.to_owned());
+        }
+        self.told.1.clone()
     }
 
     /// Whether the stage is new.

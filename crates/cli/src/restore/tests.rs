@@ -52,6 +52,30 @@ fn nothing_is_restored_twice_if_steps_are_missed_or_the_restore_runs_already() {
 }
 
 #[test]
+fn a_warning_is_shown_only_in_the_first_line_of_progress() {
+    let mut course = Course::default();
+    let steps = [
+        ("True Checking", "a"),
+        ("True Stopping", "b; c"),
+        ("True Stopping", "b; c"),
+        ("False Restored", "d"),
+    ];
+    let lines = steps.map(|(text, message)| {
+        let mut state = state(text);
+        state["status"]["conditions"][0]["message"] = json!(format!("t has newer data; {message}"));
+        course.next(&state, "s")
+    });
+    let wait = |line: &str| Next::Wait(line.into());
+    let expected = [
+        wait("Checking: t has newer data; a"),
+        wait("Stopping: b; c"),
+        wait("Stopping: b; c"),
+        Next::Done("d".into()),
+    ];
+    assert_eq!(lines, expected);
+}
+
+#[test]
 fn a_condition_about_a_former_spec_is_ignored() {
     for stale in ["False Refused", "False ConfirmationNeeded a1"] {
         let mut state = state(stale);
