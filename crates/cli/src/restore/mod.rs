@@ -78,7 +78,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     })?
 }
 
-fn choose<'a>(snapshots: &'a [Value], cluster: &str, from: &str) -> Result<&'a Value> {
+pub fn choose<'a>(snapshots: &'a [Value], cluster: &str, from: &str) -> Result<&'a Value> {
     let problem = match snapshots.iter().find(|it| name(it) == from) {
         Some(snapshot) if is_stored(snapshot) => return Ok(snapshot),
         Some(_) => "is not Ready",
@@ -94,19 +94,52 @@ fn choose<'a>(snapshots: &'a [Value], cluster: &str, from: &str) -> Result<&'a V
     }
 }
 
+/// Confirms and follows the restore with which a new standalone cluster starts, and then removes `spec.restore`, which would
+/// exempt the Snapshot from retention for good.
+pub async fn into_new(management: &Management, hosted: &Value, snapshot: &str) -> Result<()> {
+    let control_plane =
+        ControlPlane { kind: kind::<api::HostedCluster>(), object: hosted.clone(), cluster: None };
+    let (mut course, mut progress) = (Course::default(), Progress::default());
+    loop {
+        let next =
+            next_step(management, &control_plane, &mut course, snapshot, |_, line| progress.show(line));
+        match next.await? {
+            Next::Confirm(value) => request::confirm(management, &control_plane, Some(&value)).await?,
+            Next::Done(_) => return request::set(management, &control_plane, &Value::Null).await,
+            Next::Refused(message) => bail!("{message}"),
+            Next::Withdrawn => bail!("somebody else has changed spec.restore or its confirmation"),
+            _ => bail!("a former cluster {} has left data; choose another name", name(hosted)),
+        }
+    }
+}
+
+/// Until there is something to do, `show` gets each state with its line of progress.
+async fn next_step(
+    management: &Management,
+    control_plane: &ControlPlane,
+    course: &mut Course,
+    snapshot: &str,
+    mut show: impl FnMut(&Value, &str),
+) -> Result<Next> {
+    let next = management.watch(&control_plane.kind, &control_plane.object, |state| {
+        let state = state.filter(|it| !is_deleting(it)).context("somebody has deleted the cluster")?;
+        let next = course.next(&state, snapshot);
+        let Next::Wait(line) = next else { return Ok(Some(next)) };
+        show(&state, &line);
+        Ok(None)
+    });
+    next.await
+}
+
 async fn follow(management: &Management, control_plane: &ControlPlane, options: &Options) -> Result<()> {
     let (cluster, mut course, mut progress) = (&options.name.name, Course::default(), Progress::default());
     course.keeps_identity = options.keep_identity;
     let mut has_discarded = false;
     loop {
-        let next = management.watch(&control_plane.kind, &control_plane.object, |state| {
-            let state = state.filter(|it| !is_deleting(it)).context("somebody has deleted the cluster")?;
-            let next = course.next(&state, &options.from);
-            let Next::Wait(line) = next else { return Ok(Some(next)) };
+        let next = next_step(management, control_plane, &mut course, &options.from, |state, line| {
             // The manager's message asks the user to do what this command has done.
-            let is_done = has_discarded && course::awaits_deletion(&state, &options.from);
-            progress.show(if is_done { "Waiting for the deletions to finish." } else { &line });
-            Ok(None)
+            let is_done = has_discarded && course::awaits_deletion(state, &options.from);
+            progress.show(if is_done { "Waiting for the deletions to finish." } else { line });
         });
         match next.await? {
             Next::Wait(_) => {}

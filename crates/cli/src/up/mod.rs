@@ -9,7 +9,7 @@ mod prepare;
 pub mod recipe;
 mod spec_file;
 pub mod start;
-mod wait;
+pub mod wait;
 pub mod worker_pod;
 mod workers;
 
@@ -30,7 +30,7 @@ pub use manifest::in_seconds;
 use start::Reached;
 
 /// After this time the manager is left to finish the deletion.
-const DELETION: Duration = Duration::from_mins(2);
+pub const DELETION: Duration = Duration::from_mins(2);
 /// How long a cluster outlives a CI job that is killed.
 const WITH_A_COMMAND: Duration = Duration::from_mins(10);
 
@@ -155,7 +155,10 @@ async fn use_cluster(
     command::run(&options.command, reached.connected()?, signals).await.map(Some)
 }
 
-fn hand_over(management: &Management, Reached { hosted, kubeconfig, connection }: &Reached) -> Result<()> {
+pub fn hand_over(
+    management: &Management,
+    Reached { hosted, kubeconfig, connection }: &Reached,
+) -> Result<()> {
     let direct = connection.as_ref().filter(|it| it.is_direct()).map(|it| &it.kubeconfig);
     let path = access::keep(direct.unwrap_or(kubeconfig), hosted).context("cannot write the kubeconfig")?;
     output::note(&if direct.is_some() {

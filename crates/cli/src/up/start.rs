@@ -93,7 +93,14 @@ pub async fn reach(
 
 /// Fails if the cluster or its workers would be refused.
 pub async fn ensure_possible(management: &Management, manifest: &Value, options: &Options) -> Result<()> {
-    let name = name(manifest);
+    ensure_no_foreign_ca(management, name(manifest)).await?;
+    if options.workers > 0 {
+        workers::Objects::planned(manifest, options).ensure_admitted(management).await?;
+    }
+    Ok(())
+}
+
+pub async fn ensure_no_foreign_ca(management: &Management, name: &str) -> Result<()> {
     // The manager would take the CA of another cluster with this name for one that the user has brought.
     let ca = management.get(&kind::<Secret>(), &cluster_api::names::ca_secret(name, "ca")).await?;
     ensure!(
@@ -101,9 +108,6 @@ pub async fn ensure_possible(management: &Management, manifest: &Value, options:
         "the name {name} is taken in namespace {}, because Secret {name}-ca exists; choose another name",
         management.namespace
     );
-    if options.workers > 0 {
-        workers::Objects::planned(manifest, options).ensure_admitted(management).await?;
-    }
     Ok(())
 }
 

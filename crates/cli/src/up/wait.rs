@@ -53,7 +53,7 @@ pub async fn until_usable<T>(
     result
 }
 
-async fn until_available(management: &Management, hosted: &Value) -> Result<Value> {
+pub async fn until_available(management: &Management, hosted: &Value) -> Result<Value> {
     let clusters = kind::<HostedCluster>();
     let available = management.watch(&clusters, hosted, |state| {
         let state = state.filter(|it| !is_deleting(it));
