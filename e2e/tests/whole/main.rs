@@ -21,6 +21,7 @@ mod charts;
 mod ci_clusters;
 mod clouds;
 mod components;
+mod copies;
 mod databases;
 mod docker;
 mod drill;
@@ -115,6 +116,7 @@ async fn chosen_scenarios(run: &TestRun) -> Result<()> {
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,
+        copies::NAME => Box::pin(copies::are_made_and_purged(run)).await?,
         teams::NAME => Box::pin(teams::share_a_class_and_a_pool(run)).await?,
         "edge" => Box::pin(edge(run)).await?,
         names => long::scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,

@@ -67,7 +67,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     explained(run, result).await
 }
 
-async fn explained<T>(run: &TestRun, result: Result<T>) -> Result<T> {
+pub async fn explained<T>(run: &TestRun, result: Result<T>) -> Result<T> {
     if result.is_err() {
         let shown = ask(run, &["get", "cluster-api,kmc,statefulsets,pods,pvc,events"]).await;
         run.log(&shown.unwrap_or_else(|error| error.to_string()));

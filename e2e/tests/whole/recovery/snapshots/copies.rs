@@ -13,7 +13,7 @@ use crate::recovery::{apply_standalone, demo};
 use crate::support::{CLUSTER, PlugIn, SECRET, TestRun, answer, hosted_ready, kubectl, workload_client};
 
 /// Its controller manager issues the tokens in Secrets.
-const FLAGS: [&str; 1] = ["--disable-components=kube-scheduler,metrics-server"];
+pub const FLAGS: [&str; 1] = ["--disable-components=kube-scheduler,metrics-server"];
 
 pub async fn a_copy_and_its_original_are_strangers(run: &TestRun, store: &Store) -> Result<()> {
     // The CAs of another cluster stand in for those of a company.
@@ -48,39 +48,50 @@ pub async fn a_copy_and_its_original_are_strangers(run: &TestRun, store: &Store)
         let command = [&["restore", name, "--from", &snapshot, "--yes"], option.as_slice()].concat();
         shown(run, &PlugIn::of_administrator(run), &command).await?;
         hosted_ready(run, name, 1, 1).await?;
-        let restored = Witness::of(run, name)?;
-        restored.finds_the_data().await?;
-        let is_same = option.is_some();
-        let own_token = stored_token(&restored).await?;
-        ensure!(opens(run, name, name, Some(&own_token)).await?, "{name} refuses the token in its Secret");
-        for (user, server, token) in [(name, "original", &own_token), ("original", name, &token)] {
-            ensure!(opens(run, user, server, None).await? == is_same, "the kubeconfig of {user} at {server}");
-            ensure!(opens(run, user, server, Some(token)).await? == is_same, "a token of {user} at {server}");
-        }
-        let ties = restored.ask(&["get", "nodes,secrets", "-A", "-o=name"]).await?;
-        for tie in ["node/worker", "secret/bootstrap-token-abcdef"] {
-            ensure!(ties.contains(tie) == is_same, "{name} has {ties}");
-        }
-        let trusted = restored.ask(&["get", "configmaps", "-A", "-o=jsonpath={.items[*].data}"]).await?;
-        for ca in ["company-ca", "company-proxy"] {
-            let certificate =
-                BASE64_STANDARD.decode(run.get(SECRET, ca).await?["data"]["tls.crt"].as_str().unwrap())?;
-            let line = String::from_utf8(certificate)?.lines().nth(5).unwrap().to_owned();
-            ensure!(trusted.contains(&line) == is_same, "{name} and the CA {ca}");
-        }
-        restored.ask(&["get", "configmap", "kube-root-ca.crt", "-n", "precious"]).await?;
-        let refusal = restored.ask(&["create", "secret", "generic", "new", "-n", "precious"]).await;
-        ensure!(
-            format!("{refusal:?}").contains("failed calling webhook"),
-            "the webhook of {name} is off: {refusal:?}"
-        );
+        compare_identities(run, name, &token, ["company-ca", "company-proxy"], option.is_some()).await?;
         run.delete(CLUSTER, name).await?;
     }
     run.delete(CLUSTER, "original").await
 }
 
+/// Compares a restored cluster with the furnished cluster `original`, which has this token and the CAs in these Secrets.
+pub async fn compare_identities(
+    run: &TestRun,
+    name: &'static str,
+    token: &str,
+    cas: [&str; 2],
+    is_same: bool,
+) -> Result<()> {
+    let restored = Witness::of(run, name)?;
+    restored.finds_the_data().await?;
+    let own_token = stored_token(&restored).await?;
+    ensure!(opens(run, name, name, Some(&own_token)).await?, "{name} refuses the token in its Secret");
+    for (user, server, token) in [(name, "original", own_token.as_str()), ("original", name, token)] {
+        ensure!(opens(run, user, server, None).await? == is_same, "the kubeconfig of {user} at {server}");
+        ensure!(opens(run, user, server, Some(token)).await? == is_same, "a token of {user} at {server}");
+    }
+    let ties = restored.ask(&["get", "nodes,secrets", "-A", "-o=name"]).await?;
+    for tie in ["node/worker", "secret/bootstrap-token-abcdef"] {
+        ensure!(ties.contains(tie) == is_same, "{name} has {ties}");
+    }
+    let trusted = restored.ask(&["get", "configmaps", "-A", "-o=jsonpath={.items[*].data}"]).await?;
+    for ca in cas {
+        let certificate =
+            BASE64_STANDARD.decode(run.get(SECRET, ca).await?["data"]["tls.crt"].as_str().unwrap())?;
+        let line = String::from_utf8(certificate)?.lines().nth(5).unwrap().to_owned();
+        ensure!(trusted.contains(&line) == is_same, "{name} and the CA {ca}");
+    }
+    restored.ask(&["get", "configmap", "kube-root-ca.crt", "-n", "precious"]).await?;
+    let refusal = restored.ask(&["create", "secret", "generic", "new", "-n", "precious"]).await;
+    ensure!(
+        format!("{refusal:?}").contains("failed calling webhook"),
+        "the webhook of {name} is off: {refusal:?}"
+    );
+    Ok(())
+}
+
 /// Returns the token of a service account. The webhook comes last, because it refuses everything.
-async fn furnish(run: &TestRun, original: &Witness) -> Result<String> {
+pub async fn furnish(run: &TestRun, original: &Witness) -> Result<String> {
     let object = |kind: &str, metadata: Value, mut rest: Value| {
         k0s::merge(&mut rest, json!({"apiVersion": "v1", "kind": kind, "metadata": metadata}));
         rest

@@ -4,7 +4,7 @@
 mod aftercare;
 pub mod before;
 pub mod census;
-mod copies;
+pub mod copies;
 pub mod hosting;
 mod hosting_cluster;
 mod losses;
