@@ -29,6 +29,8 @@ pub struct RestoreFacts {
     pub pending: Option<String>,
     /// Another cluster that has the data of the Snapshot in the spec.
     pub has_twin: bool,
+    /// The name of the K0smotronControlPlane that owns the cluster. Users confirm a restore there.
+    pub owner: Option<String>,
     /// The Jobs of restores.
     pub jobs: Vec<JobFact>,
     /// The kubeconfig of the hosting cluster lacks the rights for Jobs.

@@ -41,6 +41,9 @@ impl Reader<'_> {
             return Ok(());
         }
         self.remember(|memory| memory.data_id = data_id);
+        let mut owners = self.reconcile.object.owner_references().iter();
+        observed.restore.owner =
+            owners.find(|it| it.kind == "K0smotronControlPlane").map(|it| it.name.clone());
         let record = observed.data_record().cloned().unwrap_or_default();
         let asked = observed.spec.snapshot_to_restore().map(str::to_owned);
         // This Snapshot has the former endpoint for the message about spec.restore, and the version for the upgrade check.

@@ -2,8 +2,8 @@
 
 use api::backup::REINITIALIZE;
 use api::reasons::cluster::{
-    available, certificates_available, control_plane_functional as functional, etcd_healthy, ready_to_move,
-    reconciled, restoring as reasons,
+    available, certificates_available, control_plane_functional as functional, etcd_healthy,
+    kubeconfig_secret_available as kubeconfig, ready_to_move, reconciled, restoring as reasons,
 };
 use api::restore::RestoreStatus;
 use reconcile::Condition;
@@ -45,15 +45,18 @@ pub(crate) fn add(
             ..if observed.followed.is_current() { offered } else { RestoreStatus::default() }
         })
     });
-    let is_cause = restoring.is_some() && keeps_down(observed);
+    let cause = restoring.as_ref().filter(|_| keeps_down(observed));
     for condition in conditions.iter_mut() {
         if is_being_separated(observed) && [available::TYPE, functional::TYPE].contains(&condition.type_) {
             *condition = Condition::new(condition.type_, false, functional::RESTORING, SEPARATING);
         }
         let is_lost =
             [reconciled::DATA_MISSING, etcd_healthy::QUORUM_LOST].iter().any(|it| condition.reason == *it);
-        if is_cause && condition.reason == certificates_available::CREATING {
+        if cause.is_some() && condition.reason == certificates_available::CREATING {
             "the CAs come with the restore".clone_into(&mut condition.message);
+        } else if let Some(cause) = cause.filter(|_| condition.reason == kubeconfig::NO_READY_REPLICAS) {
+            // `describe` shows a message once, with the reason that has a remedy.
+            condition.message.clone_from(&cause.message);
         } else if let Some(newest) = observed.restore.newest.as_ref().filter(|_| is_lost) {
             let how = match request::database(observed) {
                 Ok(_) => format!(
@@ -107,7 +110,11 @@ fn restoring(
         Some(Condition::copied(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
     };
     let mut how = |snapshot| {
-        let set = |value: &str| format!("set the annotation {REINITIALIZE}={value}");
+        let object = match &observed.restore.owner {
+            Some(owner) => format!("K0smotronControlPlane {owner}"),
+            None => format!("k0smotron.io Cluster {}", observed.metadata.name),
+        };
+        let set = |value: &str| format!("set the annotation {REINITIALIZE}={value} on {object}");
         let plain = request::confirmation(observed, snapshot);
         if !(request::is_for_new_cluster(observed) && observed.restore.has_twin)
             || request::is_copy(observed, snapshot)

@@ -18,8 +18,7 @@ use crate::observed::storage::ChosenClaim;
 use crate::observed::{Observed, RefusedExpansion, go_template};
 use crate::preflight::permits::StatefulSetRole;
 
-/// Annotation of a Cluster: the size to which its volumes have grown, as a Kubernetes quantity.
-pub const GROWN_SIZE: &str = "k0smotron.io/grown-size";
+pub use api::records::GROWN_SIZE;
 
 const MEBIBYTE: u64 = 1 << 20;
 

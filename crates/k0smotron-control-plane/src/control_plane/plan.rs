@@ -149,7 +149,9 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     if !(take_over::is_kept(observed) && is_published) {
         effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
     }
-    if cluster.endpoint.as_ref() != Some(&endpoint) {
+    // Nothing answers before the restore of a new cluster, which may wait for a confirmation.
+    let awaits_data = cluster.endpoint.is_none() && observed.spec.snapshot_to_restore().is_some();
+    if cluster.endpoint.as_ref() != Some(&endpoint) && !awaits_data {
         let message = format!("The control plane answers at {endpoint}");
         events.push(Event::normal(events::ENDPOINT_CHANGED, message));
     }

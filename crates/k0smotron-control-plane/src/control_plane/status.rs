@@ -242,6 +242,7 @@ fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Cond
             let late =
                 [cluster::reconciled::TYPE, cluster::etcd_healthy::TYPE].map(|type_| find(hosted, type_));
             let cause = late.into_iter().flatten().find(|it| it.reason == condition.reason);
+            let cause = cause.map(|it| if it.message.is_empty() { condition } else { it });
             let first = cause.or_else(|| first_problem(hosted)).unwrap_or(condition);
             Condition::copied(available::TYPE, false, &*first.reason, &*first.message)
         }

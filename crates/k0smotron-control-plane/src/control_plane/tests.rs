@@ -81,6 +81,21 @@ fn k38_a_restored_control_plane_waits_for_its_hosted_cluster_and_keeps_the_id() 
 }
 
 #[test]
+fn the_only_event_of_a_copy_that_waits_says_what_it_waits_for() {
+    let mut observed = serving();
+    observed.spec.restore = Some(api::backup::Restore { snapshot: Some("nightly".into()) });
+    let conditions =
+        [("Available", "confirm it"), ("ControlPlaneFunctional", "confirm it"), ("EtcdHealthy", "")];
+    let conditions = conditions.map(|(type_, message)| {
+        json!({"type": type_, "status": "False", "reason": "Restoring", "message": message, "lastTransitionTime": "2026-01-01T00:00:00Z"})
+    });
+    observed.hosted.as_mut().unwrap().status.conditions = serde_json::from_value(json!(conditions)).unwrap();
+    let events: Vec<_> =
+        plan(&observed).events.into_iter().map(|it| format!("{}: {}", it.reason, it.message)).collect();
+    assert_eq!(events, ["Restoring: confirm it"]);
+}
+
+#[test]
 fn without_an_owning_cluster_nothing_is_written() {
     let observed = Observed { cluster: None, has_finalizer: false, ..owned() };
     assert_eq!(decide(&observed), Step::WaitForCluster);

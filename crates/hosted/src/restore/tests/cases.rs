@@ -214,6 +214,40 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
 }
 
 #[test]
+fn a_copy_that_waits_names_the_object_to_annotate_and_reports_no_outage_of_its_own() {
+    let mut world = World::anew("replicas: 1");
+    world.observed.restore.has_twin = true;
+    world.rounds(4);
+    world.says("Restoring", "ConfirmationNeeded", "on k0smotron.io Cluster two for a copy");
+    world.observed.restore.owner = Some("two-x7k2p".into());
+    for (type_, reason) in [("Available", "Restoring"), ("KubeconfigSecretAvailable", "NoReadyReplicas")] {
+        world.says(type_, reason, "on K0smotronControlPlane two-x7k2p for a copy");
+    }
+}
+
+/// `kubectl k0smotron clone` relies on this.
+#[test]
+fn h170_a_cluster_that_is_created_as_a_copy_gets_its_own_cas_even_without_an_original() {
+    for has_twin in [false, true] {
+        let mut world = World::anew("replicas: 1");
+        let data = world.old().data_id.clone();
+        world.observed.metadata.annotations.insert(api::records::COPIED_DATA.to_owned(), data);
+        world.observed.restore.has_twin = has_twin;
+        if has_twin {
+            world.rounds(4);
+            world.restore("old");
+        }
+        world.rounds(20);
+        world.says("Restoring", "Restored", "its own CAs");
+        assert_ne!(
+            world.observed.secret("two-ca").unwrap().fact.certificate.as_deref(),
+            Some("digest of one-ca")
+        );
+        assert_eq!(world.observed.data_record().unwrap().id, "uid-2");
+    }
+}
+
+#[test]
 fn h170_a_copy_gets_its_own_cas_and_a_migration_keeps_those_of_the_original() {
     for keeps_identity in [false, true] {
         let mut world = World::anew("replicas: 1");
