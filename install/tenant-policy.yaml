@@ -119,3 +119,35 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {k0smotron.io/tenant: "true"}
+---
+# Cluster API follows `tokenFile` in the Secret <cluster>-kubeconfig. With a server of its own there, a tenant would get the
+# token of Cluster API's manager, which reads the Secrets of all namespaces.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-tenant-kubeconfigs
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [secrets], operations: [CREATE, UPDATE]}
+  matchConditions:
+    - name: writes-a-kubeconfig
+      expression: >-
+        object.metadata.name.endsWith('-kubeconfig') && object.?data.?value.hasValue() &&
+        (oldObject == null || oldObject.?data.?value != object.?data.?value)
+  validations:
+    - message: tenants may not write a Secret that Cluster API would take for a kubeconfig; choose a name that does not end in -kubeconfig
+      # A bootstrap provider writes a tenant's text under a name that the tenant chooses, and always adds the key `format`.
+      expression: "!has(object.data.format) && authorizer.group('').resource('secrets').check('get').allowed()"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-tenant-kubeconfigs
+spec:
+  policyName: k0smotron-tenant-kubeconfigs
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels: {k0smotron.io/tenant: "true"}

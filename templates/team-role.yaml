@@ -1,7 +1,8 @@
 # What a team needs to run clusters from a ClusterClass, and for `kubectl k0smotron`; see docs/start/teams.md.
 #
 # Bind it with a RoleBinding in the team's namespace, and never in that of the platform: it reads Secrets. It changes
-# no pool, grant or class.
+# no pool, grant or class. The namespace needs install/tenant-policy.yaml, or the team can read the Secrets of all others.
+# The commands `persist`, `load` and `up --workers` need more rights on pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -34,7 +35,10 @@ rules:
   verbs: [get, list, watch, patch, delete]
 # For `down --purge` and `restore --discard-unsaved`.
 - apiGroups: [""]
-  resources: [persistentvolumeclaims, pods]
+  resources: [persistentvolumeclaims]
+  verbs: [get, list, watch, patch, delete]
+- apiGroups: [""]
+  resources: [pods]
   verbs: [get, list, watch, delete]
 # For `connect`, if the API does not answer from the user's computer.
 - apiGroups: [""]

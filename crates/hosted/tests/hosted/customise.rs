@@ -194,6 +194,21 @@ async fn h60_the_policy_for_tenants_refuses_what_reaches_beyond_their_namespace(
     let foreign = world.patch("one", change).await;
     assert!(format!("{foreign:?}").contains("must end in .shop.invalid"), "{foreign:?}");
 
+    world.kubectl(&["create", "role", "secrets", "--verb=*", "--resource=secrets"])?;
+    world.kubectl(&["create", "rolebinding", "team", "--role=secrets", "--user=team"])?;
+    let is_refused = |name: &str, more: &str| {
+        let create =
+            ["create", "secret", "generic", name, "--from-literal=value=a", more, "--dry-run=server"];
+        world.kubectl(&create).err().map(|error| format!("{error:?}").contains("take for a kubeconfig"))
+    };
+    let as_team = || async { Ok(is_refused("x-kubeconfig", "--as=team") == Some(true)) };
+    world.eventually("the third policy is in effect", as_team).await?;
+    assert_eq!(is_refused("x-kubeconfig", "--from-literal=format=cloud-config"), Some(true));
+    assert_eq!(is_refused("x-key", "--as=team"), None);
+    assert_eq!(is_refused("x-kubeconfig", "--from-literal=other=a"), None);
+    let edit = ["patch", "secret", "one-kubeconfig", "--as=team", "-p", r#"{"stringData": {"value": "a"}}"#];
+    assert!(format!("{:?}", world.kubectl(&edit)).contains("take for a kubeconfig"));
+
     let pod = |spec: Value| json!({"podTemplate": {"spec": spec}});
     let privileged =
         json!({"initContainers": [{"name": "a", "image": "a", "securityContext": {"privileged": true}}]});
