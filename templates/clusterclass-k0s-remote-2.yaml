@@ -249,12 +249,63 @@ spec:
         path: /spec/template/spec/backup
         valueFrom:
           variable: backup
+  - name: tunneling
+    enabledIf: "{{ if .tunneling }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/k0sConfigSpec/tunneling
+        valueFrom:
+          variable: tunneling
+  - name: audit
+    enabledIf: "{{ if .audit }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/audit
+        valueFrom:
+          variable: audit
+  - name: secretsEncryption
+    enabledIf: "{{ if .secretsEncryption }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/secretsEncryption
+        valueFrom:
+          variable: secretsEncryption
+  - name: updateStrategy
+    enabledIf: "{{ if .updateStrategy }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0sControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/updateStrategy
+        valueFrom:
+          variable: updateStrategy
   # THE PLATFORM'S SETTINGS, for all clusters of this class; see docs/start/teams.md. Set enabledIf to "true", and
   # write fields of the K0sControlPlane's spec between the backticks, as JSON.
   #
-  # A Cluster's variables are merged into k0sConfigSpec.k0s, k0sConfigSpec.args and backup.
-  # The platform wins a conflict. Lists are joined, with the platform's items last; those replace items with the same
-  # name or path. Any other field counts only if no later patch sets it.
+  # The Cluster's variables of the patches above are merged in, and the platform wins a conflict. Lists are joined, with
+  # the platform's items last; those replace items with the same name or path. Fields of the patches below are refused.
   - name: platform
     enabledIf: "false"
     definitions:
@@ -277,6 +328,15 @@ spec:
             {{ with .k0sConfig }}{{ $_ := set $spec.k0sConfigSpec "k0s" . }}{{ end }}
             {{ with .controllerArgs }}{{ $_ := set $spec.k0sConfigSpec "args" . }}{{ end }}
             {{ with .backup }}{{ $_ := set $spec "backup" . }}{{ end }}
+            {{ with .tunneling }}{{ $_ := set $spec.k0sConfigSpec "tunneling" . }}{{ end }}
+            {{ with .audit }}{{ $_ := set $spec "audit" . }}{{ end }}
+            {{ with .secretsEncryption }}{{ $_ := set $spec "secretsEncryption" . }}{{ end }}
+            {{ with .updateStrategy }}{{ $_ := set $spec "updateStrategy" . }}{{ end }}
+            {{ range concat (keys $platform) (keys (default dict $platform.k0sConfigSpec)) }}
+              {{ if has . (list "restore" "preInstalledK0s" "downloadURL" "k0sInstallDir") }}
+                {{ fail (print . " is set by each Cluster's variables; remove it from the platform's settings") }}
+              {{ end }}
+            {{ end }}
             {{/* A store is one address, so no part of a team's may stay. */}}
             {{ if dig "backup" "s3" "" $platform }}{{ $_ := unset (get $spec "backup" | default dict) "s3" }}{{ end }}
             {{ template "merge" dict "team" $spec "platform" $platform }}
@@ -305,19 +365,6 @@ spec:
                 {{ end }}
               {{ end }}
             {{ end }}
-  - name: tunneling
-    enabledIf: "{{ if .tunneling }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0sControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/k0sConfigSpec/tunneling
-        valueFrom:
-          variable: tunneling
   - name: controlPlanePool
     definitions:
     - selector:
@@ -451,45 +498,6 @@ spec:
         path: /spec/template/spec/restore
         valueFrom:
           variable: restore
-  - name: audit
-    enabledIf: "{{ if .audit }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0sControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/audit
-        valueFrom:
-          variable: audit
-  - name: secretsEncryption
-    enabledIf: "{{ if .secretsEncryption }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0sControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/secretsEncryption
-        valueFrom:
-          variable: secretsEncryption
-  - name: updateStrategy
-    enabledIf: "{{ if .updateStrategy }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0sControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/updateStrategy
-        valueFrom:
-          variable: updateStrategy
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteClusterTemplate

@@ -357,12 +357,75 @@ spec:
         path: /spec/template/spec/backup
         valueFrom:
           variable: backup
+  - name: service
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/service
+        valueFrom:
+          variable: service
+  - name: audit
+    enabledIf: "{{ if .audit }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/audit
+        valueFrom:
+          variable: audit
+  - name: secretsEncryption
+    enabledIf: "{{ if .secretsEncryption }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/secretsEncryption
+        valueFrom:
+          variable: secretsEncryption
+  - name: podSecurity
+    enabledIf: "{{ if .podSecurity }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/podSecurity
+        valueFrom:
+          variable: podSecurity
+  - name: image
+    enabledIf: "{{ if .image }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/image
+        valueFrom:
+          variable: image
   # THE PLATFORM'S SETTINGS, for all clusters of this class; see docs/start/teams.md. Set enabledIf to "true", and
   # write fields of the K0smotronControlPlane's spec between the backticks, as JSON.
   #
-  # A Cluster's variables are merged into k0sConfig, controlPlaneFlags, manifests, mounts and backup.
-  # The platform wins a conflict. Lists are joined, with the platform's items last; those replace items with the same
-  # name or path. Any other field counts only if no later patch sets it.
+  # The Cluster's variables of the patches above are merged in, and the platform wins a conflict. Lists are joined, with
+  # the platform's items last; those replace items with the same name or path. Fields of the patches below are refused.
   - name: platform
     enabledIf: "false"
     definitions:
@@ -387,6 +450,16 @@ spec:
             {{ with .manifests }}{{ $_ := set $spec "manifests" . }}{{ end }}
             {{ with .mounts }}{{ $_ := set $spec "mounts" . }}{{ end }}
             {{ with .backup }}{{ $_ := set $spec "backup" . }}{{ end }}
+            {{ with .service }}{{ $_ := set $spec "service" . }}{{ end }}
+            {{ with .audit }}{{ $_ := set $spec "audit" . }}{{ end }}
+            {{ with .secretsEncryption }}{{ $_ := set $spec "secretsEncryption" . }}{{ end }}
+            {{ with .podSecurity }}{{ $_ := set $spec "podSecurity" . }}{{ end }}
+            {{ with .image }}{{ $_ := set $spec "image" . }}{{ end }}
+            {{ range keys $platform }}
+              {{ if has . (list "storage" "externalAddress" "restore" "hibernate" "resources") }}
+                {{ fail (print . " is set by each Cluster's variables; remove it from the platform's settings") }}
+              {{ end }}
+            {{ end }}
             {{/* A store is one address, so no part of a team's may stay. */}}
             {{ if dig "backup" "s3" "" $platform }}{{ $_ := unset (get $spec "backup" | default dict) "s3" }}{{ end }}
             {{ template "merge" dict "team" $spec "platform" $platform }}
@@ -415,18 +488,6 @@ spec:
                 {{ end }}
               {{ end }}
             {{ end }}
-  - name: service
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/service
-        valueFrom:
-          variable: service
   - name: storage
     definitions:
     - selector:
@@ -555,45 +616,6 @@ spec:
         path: /spec/template/spec/hibernate
         valueFrom:
           variable: hibernate
-  - name: audit
-    enabledIf: "{{ if .audit }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/audit
-        valueFrom:
-          variable: audit
-  - name: secretsEncryption
-    enabledIf: "{{ if .secretsEncryption }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/secretsEncryption
-        valueFrom:
-          variable: secretsEncryption
-  - name: podSecurity
-    enabledIf: "{{ if .podSecurity }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/podSecurity
-        valueFrom:
-          variable: podSecurity
   # The requests of docs/hosted/sizing.md. Those in the variables `resources` and `storage` win.
   - name: size
     enabledIf: '{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}'
@@ -628,19 +650,6 @@ spec:
             {{ else }}
             {{ toJson .storage }}
             {{ end }}
-  - name: image
-    enabledIf: "{{ if .image }}true{{ end }}"
-    definitions:
-    - selector:
-        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
-        kind: K0smotronControlPlaneTemplate
-        matchResources:
-          controlPlane: true
-      jsonPatches:
-      - op: add
-        path: /spec/template/spec/image
-        valueFrom:
-          variable: image
   - name: resources
     enabledIf: "{{ if .resources }}true{{ end }}"
     definitions:

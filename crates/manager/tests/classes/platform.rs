@@ -46,9 +46,25 @@ fn the_platform_patch_merges_each_variable_whose_patch_it_overwrites() {
 }
 
 #[test]
+fn the_platform_patch_refuses_each_field_that_a_later_patch_would_overwrite() {
+    for (class, objects) in all() {
+        let (earlier, patch) = split(&objects[0]);
+        let refusal = parts(patch).1.lines().find(|it| it.contains("if has . (list")).unwrap();
+        let later = items(&objects[0]["spec"]["patches"])[earlier.len() + 1..].iter();
+        let of_control_plane = later
+            .flat_map(|it| items(&it["definitions"]))
+            .filter(|it| text(&it["selector"]["kind"]).ends_with("ControlPlaneTemplate"));
+        for change in of_control_plane.flat_map(|it| items(&it["jsonPatches"])) {
+            let field = text(&change["path"]).rsplit('/').next().unwrap();
+            assert!(refusal.contains(&format!("\"{field}\"")), "{class} would lose {field}");
+        }
+    }
+}
+
+#[test]
 fn all_classes_merge_alike_and_print_variables_only_as_json() {
-    const SILENT: [&str; 10] =
-        ["$", "/*", "with ", "if ", "else", "end", "range ", "define ", "template ", "toJson "];
+    const SILENT: [&str; 11] =
+        ["$", "fail ", "/*", "with ", "if ", "else", "end", "range ", "define ", "template ", "toJson "];
     let mut merges = Vec::new();
     for (class, objects) in all() {
         let (_, rest) = parts(split(&objects[0]).1);

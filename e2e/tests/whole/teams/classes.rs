@@ -77,7 +77,13 @@ impl Company {
         pods["spec"]["topology"]["workers"] =
             json!({"machineDeployments": [{"class": "worker", "name": "workers", "replicas": 1}]});
         metal["spec"]["controlPlaneEndpoint"] = json!({"host": self.pool.balancer.address(), "port": 6443});
-        run.apply(&[pods, metal]).await?;
+        // A control plane creates no Machine for a pool without hosts. This one is never contacted.
+        let host = json!({
+            "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "PooledRemoteMachine",
+            "metadata": {"name": "paused", "namespace": run.namespace, "annotations": {"cluster.x-k8s.io/paused": "true"}},
+            "spec": {"pool": "default", "machine": {"address": "127.0.0.1", "sshKeyRef": {"name": "none"}}},
+        });
+        run.apply(&[host, pods, metal]).await?;
         hosted_ready(run, "pods", 1, 1).await?;
         eventually("each has a Machine", || async { Ok(run.list(MACHINE, "").await?.len() == 2) }).await?;
 
@@ -149,21 +155,23 @@ impl User {
         merged["spec"]["workerProfiles"] = json!([profile("own", 30), profile("both", 10)]);
 
         self.applies_classes(|class| {
-            let hosted = json!({"k0sConfig": ours, "controlPlaneFlags": ["--debug"]});
+            let hosted =
+                json!({"k0sConfig": ours, "controlPlaneFlags": ["--debug"], "audit": {"enabled": true}});
             let on_machines = json!({"k0sConfigSpec": {"k0s": ours, "args": ["--debug"]}});
             with_settings(class, &if class == CLASSES[0].0 { hosted } else { on_machines }.to_string())
         })
         .await?;
+        self.sets("audit", Some(json!({"enabled": false}))).await?;
         self.sets("k0sConfig", Some(theirs)).await?;
         let expected = json!([
-            [merged, [WITHOUT_NODES, "--debug"], null],
+            [merged, [WITHOUT_NODES, "--debug"], null, true],
             [merged, ["--enable-worker", "--no-taints", "--debug"]]
         ]);
         answer("the control planes have the merged settings", || async {
             let pods = self.run.get(HOSTED_CONTROL_PLANE, "pods").await?["spec"].take();
             let metal = self.run.get(CONTROL_PLANE, "metal").await?["spec"]["k0sConfigSpec"].take();
             let found = json!([
-                [pods["k0sConfig"], pods["controlPlaneFlags"], pods["hibernate"]],
+                [pods["k0sConfig"], pods["controlPlaneFlags"], pods["hibernate"], pods["audit"]["enabled"]],
                 [metal["k0s"], metal["args"]]
             ]);
             ensure!(found == expected, "they have {found}, and not {expected}");
