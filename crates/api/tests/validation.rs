@@ -226,6 +226,10 @@ fn h_3_errors_of_storage_and_schedules_name_their_field() {
             json!({"storage": {"type": "kine"}, "persistence": {"type": "emptyDir"}, "hibernate": true}),
             "spec.hibernate: \"true\": would delete the data",
         ),
+        (
+            json!({"storage": {"type": "kine"}, "mounts": [{"path": "/var/lib/k0s/db", "emptyDir": {}}], "persistence": {"type": "pvc"}, "hibernate": true}),
+            "spec.hibernate: \"true\": would delete the data",
+        ),
         (json!({"storage": {"type": "nats"}, "rollout": {"surge": true}}), "spec.rollout.surge"),
     ] {
         let message = message::<HostedControlPlaneSpec>(&spec);

@@ -179,7 +179,16 @@ impl HostedControlPlaneSpec {
 
     /// What hibernation would do to the data, unless that is safe.
     pub fn loss_by_hibernation(&self) -> Option<&'static str> {
+        let ends_with_pod = |it: &crate::hosted::Mount| {
+            std::path::Path::new(&it.path).starts_with("/var/lib/k0s/db")
+                && it.source.persistent_volume_claim.is_none()
+                && it.source.host_path.is_none()
+                && it.source.nfs.is_none()
+        };
         match (self.backend(), self.persistence_type()) {
+            (Backend::Sqlite, PersistenceType::Claim) if self.mounts.iter().any(ends_with_pod) => {
+                Some("would delete the data, which is in sqlite on a mount that ends with its pod")
+            }
             (Backend::Sqlite, PersistenceType::EmptyDir) => {
                 Some("would delete the data, which is in sqlite on an emptyDir")
             }
