@@ -23,7 +23,7 @@ use crate::management::Management;
 use crate::output;
 pub use gather::Gathered;
 use tree::Report;
-pub use why::{Finding, NOT_RECONCILED};
+pub use why::Finding;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -70,8 +70,10 @@ async fn report(management: &Management, target: &Target) -> Result<Report> {
 /// The finding that explains most. Without a fault, it is one about backups, or a remark.
 pub fn main_finding(gathered: &Gathered) -> Option<Finding> {
     let report = tree::of(gathered);
-    let certain = report.cluster.all_findings().into_iter().filter(|it| it.rank < rank::Rank::Doubt);
-    certain.min_by_key(|it| (!it.is_main, it.order())).cloned()
+    let mut certain = report.cluster.all_findings();
+    certain.retain(|it| it.rank < rank::Rank::Doubt);
+    // With only one finding to show, a restart that waits for its window must not hide a dead worker.
+    certain.into_iter().min_by_key(|it| (!it.needs_attention(), !it.is_main, it.order())).cloned()
 }
 
 /// The description of a hosted control plane, in a form that changes only when the cluster does.

@@ -27,7 +27,7 @@ const DRAIN_BLOCKED: &str =
 const TO_WAKE: &str = "To wake the cluster, run `kubectl k0smotron wake NAME`.";
 
 /// The status of an object of ours lags behind its spec.
-pub const NOT_RECONCILED: Reason = Reason::new(
+const NOT_RECONCILED: Reason = Reason::new(
     "NotReconciled",
     "No manager has reported on the present spec.",
     "A manager that runs does so within seconds.",
@@ -71,6 +71,12 @@ impl Finding {
     pub fn order(&self) -> (Rank, bool) {
         let is_halt = self.reason.starts_with("Rollout") && self.rank == Rank::Failure;
         (self.rank, is_halt || self.reason == up_to_date::HIBERNATED)
+    }
+
+    /// Not, for example, a restart that waits for its window, or an edit that was made a moment ago.
+    pub fn needs_attention(&self) -> bool {
+        let mut harmless = api::kstatus::HOSTED.harmless.iter().chain([&NOT_RECONCILED]);
+        self.rank < Rank::Progress && !harmless.any(|reason| self.reason == *reason)
     }
 
     fn is_cause(&self) -> bool {

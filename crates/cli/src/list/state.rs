@@ -7,11 +7,11 @@ use api::reasons::snapshot::backup_ready;
 use cluster_api::Reason;
 use cluster_api::conditions::{AVAILABLE, PAUSED};
 use cluster_api::kstatus::STALLED;
-use cluster_api::reason::{INVALID_SPEC, Rank};
+use cluster_api::reason::INVALID_SPEC;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::describe::{Finding, Gathered, NOT_RECONCILED};
+use crate::describe::{Finding, Gathered};
 use crate::object::{condition, is_deleting, is_true, text};
 
 /// The reasons of `Stalled` with which the spec, or a change of it, is not followed.
@@ -54,10 +54,6 @@ impl State {
             it => (condition(it, AVAILABLE), it["spec"]["hibernate"] == true),
         };
         let backup = condition(control_plane, backup_ready::TYPE);
-        let main = finding.filter(|it| it.is_main);
-        // Such as a restart that waits for its window, or an edit that was made a moment ago.
-        let harmless = || api::kstatus::HOSTED.harmless.iter().chain([&NOT_RECONCILED]);
-        let is_harmless = |it: &Finding| harmless().any(|reason| it.reason == *reason);
         let rules = [
             (Self::Deleting, is_whole(&is_deleting)),
             (Self::Paused, is_whole(&|it| is_true(it, PAUSED))),
@@ -69,12 +65,12 @@ impl State {
                     || condition(cluster, "TopologyReconciled")["reason"] == "ReconcileFailed",
             ),
             (Self::Unavailable, available["status"] != "True"),
-            (Self::Degraded, main.is_some_and(|it| it.rank < Rank::Progress && !is_harmless(it))),
+            (Self::Degraded, finding.is_some_and(Finding::needs_attention)),
             (
                 Self::NotBackedUp,
                 backup["status"] == "False" || backup["reason"] == backup_ready::NO_SNAPSHOT_YET.name,
             ),
-            (Self::Progressing, main.is_some()),
+            (Self::Progressing, finding.is_some_and(|it| it.is_main)),
         ];
         rules.into_iter().find(|(_, applies)| *applies).map_or(Self::Healthy, |(state, _)| state)
     }

@@ -85,6 +85,12 @@ fn each_state_comes_with_the_finding_that_explains_it() {
         ),
         (&[UP, "StorageAvailable False Full"], false, State::Degraded, "Full"),
         (&[UP, "ControlPlaneUpToDate False OutsideWindow"], false, State::Progressing, "OutsideWindow"),
+        (
+            &[UP, "ControlPlaneUpToDate False OutsideWindow", "EtcdHealthy False MemberNotReady"],
+            false,
+            State::Degraded,
+            "MemberNotReady",
+        ),
         (&[UP, "Paused True Paused"], false, State::Paused, "Paused"),
     ] {
         let hosted = vec![hosted("shop", conditions, json!({"spec": {"hibernate": hibernate}}))];
