@@ -10,6 +10,7 @@ use api::snapshot::PURGE;
 use api::{HostedCluster, HostedControlPlaneSpec, K0sControlPlane, Snapshot};
 use futures::StreamExt as _;
 use futures::future::{join_all, try_join_all};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use kube::api::{ApiResource, DeleteParams};
 use serde::Deserialize as _;
@@ -20,7 +21,7 @@ use super::{Options, all_succeeded, ensure_unprotected, remove_kubeconfig, to_de
 use crate::control_plane::ControlPlane;
 use crate::find::{Found, Target, find};
 use crate::management::{Management, kind, refusal};
-use crate::object::{is_deleting, items, members_of, name, text, uid};
+use crate::object::{is_deleting, items, members_of, name, parts_of, text, uid};
 use crate::{backup, output, restore};
 
 /// Each Snapshot needs a Job, and a namespace may have a quota.
@@ -83,6 +84,15 @@ async fn namesakes(management: &Management, cluster: &str) -> Result<Vec<Value>>
 async fn existing(management: &Management, target: &Target) -> Result<Option<Found>> {
     let all = namesakes(management, &target.name).await?;
     if all.is_empty() {
+        // Its owner is in another cluster if this one only hosts it, and gone after `--cascade=orphan`.
+        let mut sets = management.list(&kind::<StatefulSet>(), &parts_of(&target.name)).await?;
+        sets.retain(|it| !is_deleting(it));
+        ensure!(
+            sets.is_empty(),
+            "there is no cluster {} here, but its StatefulSet {} still uses the data; delete that cluster first",
+            target.name,
+            sets.first().map_or("", name)
+        );
         return Ok(None);
     }
     let found = find(management, target).await?;
@@ -183,6 +193,9 @@ async fn delete_cluster(
     let (kind, cluster) = to_delete(found)?;
     // A cluster may not have its control plane yet, or any more. A Snapshot that is taken all the same is purged too.
     let control_plane = ControlPlane::of(management, target).await.ok();
+    // Another cluster may have taken the name while the user was asked.
+    let control_plane =
+        control_plane.filter(|it| uid(it.cluster.as_ref().unwrap_or(&it.object)) == uid(cluster));
     let skip = async |value: Value| match &control_plane {
         Some(it) if it.object["spec"]["backup"].is_object() => {
             let change = json!({"metadata": {"annotations": {SKIP_SNAPSHOT: value}}});
@@ -203,11 +216,17 @@ async fn delete_cluster(
 async fn sweep(management: &Management, cluster: &str, leaving: &[&str], limit: Duration) -> Result<()> {
     // In this order, the lists have nothing of a cluster that takes the name later.
     let Remains { claims, secrets, snapshots } = remains(management, cluster, leaving).await?;
-    ensure!(namesakes(management, cluster).await?.is_empty(), "a cluster of that name exists again");
+    let ensure_gone = async || {
+        ensure!(namesakes(management, cluster).await?.is_empty(), "a cluster of that name exists again");
+        Ok(())
+    };
+    ensure_gone().await?;
     let each = futures::stream::iter(&snapshots).map(|it| snapshot(management, it, limit));
     let mut results: Vec<_> = each.buffer_unordered(SNAPSHOTS_AT_ONCE).collect().await;
     // The keys go last, because no data should be left without them.
     for (kind, all) in [(kind::<PersistentVolumeClaim>(), claims), (kind::<Secret>(), secrets)] {
+        // The Snapshots can take minutes, and a new cluster of this name would use the kept keys.
+        ensure_gone().await?;
         if let Err(error) = try_join_all(all.iter().map(|it| delete(management, &kind, it, limit))).await {
             results.push(Err(error));
             break;
