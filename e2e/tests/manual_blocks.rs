@@ -45,7 +45,11 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/start/production.md", RUN, &["Create it", "Lose the data", "Get it back"]),
     ("docs/start/production.md", "text", &["Lose the data", "Get it back"]),
     ("docs/start/production.md", "yaml", &["Create it"]),
-    ("docs/install/release-files.md", RUN, &["The plugin archive", "With kubectl", "With kustomize", "With Helm"]),
+    (
+        "docs/install/release-files.md",
+        RUN,
+        &["The plugin archive", "With kubectl", "With kustomize", "With Helm"],
+    ),
     ("docs/install/release-files.md", RUN, &["With clusterctl", "Only the control plane provider"]),
     ("docs/install/release-files.md", RUN, &["With the Cluster API operator", "Without a network"]),
     ("docs/install/release-files.md", RUN, &["The provider chart"]),

@@ -8,6 +8,7 @@
 
 mod access;
 mod backup;
+mod clone;
 mod command;
 mod connect;
 mod control_plane;
@@ -16,6 +17,7 @@ mod describe;
 mod down;
 mod find;
 mod forward;
+mod list;
 mod load;
 mod management;
 mod object;
@@ -27,6 +29,7 @@ mod preflight;
 mod recover;
 mod restore;
 mod signals;
+mod sleep;
 mod support;
 mod token;
 mod up;
@@ -61,6 +64,14 @@ enum Command {
     Load(load::Options),
     /// Deletes clusters, and says what is left of them
     Down(down::Options),
+    /// Copies a hosted cluster, with an identity of its own
+    Clone(clone::Options),
+    /// Stops the pods of a hosted control plane, and keeps its data
+    Sleep(sleep::Options),
+    /// Starts a hosted control plane that sleeps
+    Wake(sleep::Options),
+    /// Shows each cluster in one row, with its main finding
+    List(list::Options),
     /// Shows the parts of a cluster, what they wait for, and what you can do
     Describe(describe::Options),
     /// Prints the admin kubeconfig of a cluster, or issues a personal one
@@ -136,6 +147,10 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
         Command::Pool(options) => Box::pin(pool::run(&connect()?, &options)).await?,
         Command::Load(options) => load::run(&connect()?, &options).await?,
         Command::Down(options) => down::run(&connect()?, &options).await?,
+        Command::Clone(options) => Box::pin(clone::run(&connect()?, &options)).await?,
+        Command::Sleep(options) => sleep::sleep(&connect()?, &options).await?,
+        Command::Wake(options) => sleep::wake(&connect()?, &options).await?,
+        Command::List(options) => list::run(&connect()?, &options).await?,
         Command::Describe(options) => describe::run(&connect()?, &options).await?,
         Command::Kubeconfig { name, personal } => personal::kubeconfig(&connect()?, &name, &personal).await?,
         Command::Access(options) => personal::run(&connect()?, &options).await?,

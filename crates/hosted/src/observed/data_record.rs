@@ -1,5 +1,6 @@
 //! The record of a cluster's data, in the ConfigMap `kmc-<name>-data`. Unlike the status, it travels with a move.
 
+use api::records::COPIED_DATA;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -11,10 +12,6 @@ pub use api::records::ETCD_PREFIX;
 /// Annotation of a Cluster: how often `spec.restore` was carried out, as a decimal number. It repeats the record, so
 /// that no confirmation counts twice if that is lost.
 pub const RESTORES: &str = "k0smotron.io/restores";
-
-/// Annotation of a Cluster: the id of the data of which it is a copy. It repeats the record, so that a manager that would
-/// give the copy the original's CAs leaves it alone.
-pub const COPY_OF: &str = "k0smotron.io/copied-data";
 
 /// How far a hibernation or a restore is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,7 +67,7 @@ impl DataRecord {
             id: metadata.uid.clone(),
             prefix: metadata.etcd_prefix().to_owned(),
             restores: metadata.annotations.get(RESTORES).and_then(|it| it.parse().ok()).unwrap_or_default(),
-            copy_of: metadata.annotations.get(COPY_OF).cloned(),
+            copy_of: metadata.annotations.get(COPIED_DATA).cloned(),
             ..Self::default()
         }
     }
@@ -152,7 +149,7 @@ impl DataRecord {
         [
             (ETCD_PREFIX, (self.prefix != metadata.name).then(|| self.prefix.clone())),
             (RESTORES, (self.restores > 0).then(|| self.restores.to_string())),
-            (COPY_OF, self.copy_of.clone()),
+            (COPIED_DATA, self.copy_of.clone()),
         ]
     }
 }

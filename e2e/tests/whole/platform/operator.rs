@@ -115,7 +115,8 @@ async fn follow_the_manual(run: &TestRun, version: &str) -> Result<()> {
         release::clusterctl::of_provider(Manager { program: &repo::manager()?, image: &image }, bundle)?
             .write(&folder)?;
     }
-    let commands = manual::blocks("docs/install/release-files.md", "With the Cluster API operator", "sh run")?;
+    let commands =
+        manual::blocks("docs/install/release-files.md", "With the Cluster API operator", "sh run")?;
     manual::shell(run, &folder, &[], &commands.replace(VERSION, version)).await?;
     let pods = run.within(NAMESPACE, run.bed.k0s.clone())?.list(POD, "").await?;
     let is_new =

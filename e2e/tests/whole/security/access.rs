@@ -114,7 +114,8 @@ async fn server(kubeconfig: &Path) -> Result<String> {
 }
 
 fn recipe(heading: &str, kind: &str) -> Result<Value> {
-    let mut object: Value = serde_saphyr::from_str(&manual::blocks("docs/operate/access.md", heading, kind)?)?;
+    let mut object: Value =
+        serde_saphyr::from_str(&manual::blocks("docs/operate/access.md", heading, kind)?)?;
     object["metadata"]["namespace"] = json!(NAME);
     Ok(object)
 }
@@ -184,7 +185,8 @@ async fn names_are_issued_and_revoked(cluster: &Cluster<'_>) -> Result<()> {
     is_refused(alice, "create configmap other -n default", "forbidden").await?;
     is_refused(bob, "create configmap other -n team-a", "forbidden").await?;
     let listed = cluster.ends_with(0, "access").await?.0;
-    ensure!(listed.contains("edit in team-a\nbob.example.com   view in all namespaces\n"), "{listed}");
+    let rows = ["edit in team-a ", "\nbob.example.com   view in all namespaces "];
+    ensure!(rows.iter().all(|row| listed.contains(row)) && listed.contains("EXPIRES"), "{listed}");
 
     cluster.ends_with(0, "access --revoke alice").await?;
     tokio::time::sleep(FORGOTTEN).await;

@@ -45,8 +45,8 @@ pub async fn build(run: &TestRun, home: &Path) -> Result<()> {
 
 /// The manual's command, with the tutorial's account.
 pub async fn the_keeper_serves_a_job(run: &TestRun, home: &Path) -> Result<()> {
-    let apply =
-        blocks("docs/start/ci-jobs.md", "Running the keeper in the cluster", "sh")?.replace("--size 3", "--size 1");
+    let apply = blocks("docs/start/ci-jobs.md", "Running the keeper in the cluster", "sh")?
+        .replace("--size 3", "--size 1");
     let script = format!(
         "printf '#!/bin/sh\\nkubectl create configmap add-on\\n' > addons.sh; chmod +x addons.sh
         export K0SMOTRON_K0S_VERSION={}",

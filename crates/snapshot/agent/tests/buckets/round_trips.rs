@@ -96,7 +96,7 @@ fn opens_only_with_age(world: &World) -> Result<()> {
         assert!(!shows_secret(&bytes));
         fs::write(world.path(name), bytes)?;
     }
-    let page = Page::read("docs/snapshot-format.md")?;
+    let page = Page::read("docs/reference/snapshot-format.md")?;
     world.shell(&page.blocks.iter().find(|block| block.kind == "sh").context("no commands")?.text)?;
     assert!(shows_secret(&fs::read(world.path("database"))?));
     assert_eq!(serde_json::from_slice::<Keys>(&fs::read(world.path("keys.json"))?)?, keys);
