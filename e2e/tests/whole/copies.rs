@@ -1,4 +1,6 @@
 //! A user with the role `edit` clones clusters and purges them. Two namespaces share a bucket, and each has a cluster `copy`.
+//!
+//! Scenario `clone`; it needs real k0s.
 
 use std::collections::BTreeSet;
 use std::path::Path;

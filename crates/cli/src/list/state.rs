@@ -65,7 +65,10 @@ impl State {
                     || condition(cluster, "TopologyReconciled")["reason"] == "ReconcileFailed",
             ),
             (Self::Unavailable, available["status"] != "True"),
-            (Self::Degraded, finding.is_some_and(Finding::needs_attention)),
+            (
+                Self::Degraded,
+                finding.is_some_and(|it| it.needs_attention() && backup["reason"] != *it.reason),
+            ),
             (
                 Self::NotBackedUp,
                 backup["status"] == "False" || backup["reason"] == backup_ready::NO_SNAPSHOT_YET.name,
