@@ -114,7 +114,7 @@ fn restoring(
             Some(owner) => format!("K0smotronControlPlane {owner}"),
             None => format!("k0smotron.io Cluster {}", observed.metadata.name),
         };
-        let set = |value: &str| format!("set the annotation {REINITIALIZE}={value} on {object}");
+        let set = |value: &str| format!("annotate {object} with {REINITIALIZE}={value}");
         let plain = request::confirmation(observed, snapshot);
         if !(request::is_for_new_cluster(observed) && observed.restore.has_twin)
             || request::is_copy(observed, snapshot)

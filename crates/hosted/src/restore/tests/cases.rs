@@ -218,10 +218,10 @@ fn a_copy_that_waits_names_the_object_to_annotate_and_reports_no_outage_of_its_o
     let mut world = World::anew("replicas: 1");
     world.observed.restore.has_twin = true;
     world.rounds(4);
-    world.says("Restoring", "ConfirmationNeeded", "on k0smotron.io Cluster two for a copy");
+    world.says("Restoring", "ConfirmationNeeded", "annotate k0smotron.io Cluster two with");
     world.observed.restore.owner = Some("two-x7k2p".into());
     for (type_, reason) in [("Available", "Restoring"), ("KubeconfigSecretAvailable", "NoReadyReplicas")] {
-        world.says(type_, reason, "on K0smotronControlPlane two-x7k2p for a copy");
+        world.says(type_, reason, "annotate K0smotronControlPlane two-x7k2p with");
     }
 }
 
