@@ -90,6 +90,20 @@ fn a_remedy_in_the_spec_of_a_generated_cluster_names_the_object_to_edit() {
 }
 
 #[test]
+fn a_wrong_version_of_a_new_cluster_from_a_class_has_a_remedy_that_cluster_api_allows() {
+    let mut gathered = without_room();
+    let waiting = json!({"name": "controller", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "not found"}}});
+    let status = json!({"status": {"phase": "Pending", "containerStatuses": [waiting]}});
+    let spec = json!({"controlPlaneRef": {"kind": "K0smotronControlPlane", "name": "cp"}, "topology": {}});
+    gathered.cluster = Some(core("Cluster", "shop", &[], json!({"spec": spec})));
+    gathered.others = vec![
+        object("v1", "Pod", "kmc-shop-0", &["Ready False ContainersNotReady"], status),
+        object("controlplane.cluster.x-k8s.io/v1beta2", "K0smotronControlPlane", "cp", &[], json!({})),
+    ];
+    assert!(shown(&gathered).ends_with("delete it and create it again.\n"), "{}", shown(&gathered));
+}
+
+#[test]
 fn a_sleeping_cluster_names_the_way_to_wake_it_and_no_obstacle_to_a_move() {
     let with = |topology: Value, ready_to_move: &str| {
         let conditions =

@@ -1,5 +1,6 @@
 //! A report as text.
 
+use api::reasons::pod::ready::IMAGE_NOT_PULLED;
 use jiff::Timestamp;
 
 use super::tree::{Part, Report};
@@ -47,7 +48,13 @@ fn where_to_edit(report: &Report) -> Option<String> {
         |it: &Finding| it.reason == "Hibernated" || (it.reason != "Paused" && it.remedy.contains("spec."));
     let (cluster, name) = (&report.cluster.name, &control_plane.name);
     control_plane.parts.iter().flat_map(Part::all_findings).any(names_field).then(|| {
-        if report.has_class {
+        let lacks_image = control_plane.all_findings().iter().any(|it| it.reason == IMAGE_NOT_PULLED.name);
+        if report.has_class && lacks_image {
+            format!(
+                "Change the spec in the topology of Cluster {cluster}. Cluster API refuses another version until the \
+                 control plane has started, so to correct that of a new cluster, delete it and create it again."
+            )
+        } else if report.has_class {
             format!(
                 "Change the spec in the topology of Cluster {cluster}, or in K0smotronControlPlane {name} if the \
                  ClusterClass does not set that field. Edits to the Cluster.k0smotron.io are reverted."
