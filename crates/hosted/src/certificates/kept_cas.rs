@@ -11,6 +11,7 @@ use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
 use hosted_storage::Location;
 
 use super::digest_of_cas;
+use crate::observed::data_record::{CREATED_FOR, DataPhase};
 use crate::observed::facts::{Object, PvcFact, SecretFact};
 use crate::observed::labels::CLUSTER_UID;
 use crate::observed::{Observed, count};
@@ -48,12 +49,24 @@ fn has(copy: &Object<SecretFact>, ca: CertificateType) -> bool {
 
 /// The PVCs that must own the copy.
 pub fn owners(observed: &Observed) -> impl Iterator<Item = &Object<PvcFact>> {
-    claims::with_data(observed).filter(|claim| observed.metadata.has_labelled(claim) && !claim.deleting)
+    claims::with_data(observed).filter(|claim| {
+        (observed.metadata.has_labelled(claim) || is_left_by_restore(observed, claim)) && !claim.deleting
+    })
+}
+
+/// A restore labels its PVC only at its end. If a deletion comes first, the PVC stays, and may have all the data.
+fn is_left_by_restore(observed: &Observed, claim: &Object<PvcFact>) -> bool {
+    observed.deleting
+        && observed.data_phase() == DataPhase::Replacing
+        && claim.annotation(CREATED_FOR).is_some()
+        && !claim.labels.contains_key(CLUSTER_UID)
 }
 
 /// Whether any PVC that must own the copy stays when the cluster is deleted.
 pub fn data_stays(observed: &Observed) -> bool {
-    owners(observed).any(|claim| retention::kept(observed).any(|kept| kept.uid == claim.uid))
+    owners(observed).any(|claim| {
+        is_left_by_restore(observed, claim) || retention::kept(observed).any(|kept| kept.uid == claim.uid)
+    })
 }
 
 /// The CAs that the copy must have, if it must change. CAs that users provide outlive the cluster without a copy.

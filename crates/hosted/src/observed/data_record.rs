@@ -13,6 +13,9 @@ pub use api::records::ETCD_PREFIX;
 /// that no confirmation counts twice if that is lost.
 pub const RESTORES: &str = "k0smotron.io/restores";
 
+/// Annotation of the PVC that a restore fills: the confirmation of the restore that has created it.
+pub const CREATED_FOR: &str = "k0smotron.io/restore";
+
 /// How far a hibernation or a restore is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataPhase {

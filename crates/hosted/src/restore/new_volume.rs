@@ -6,13 +6,11 @@ use serde_json::{Value, json};
 
 use crate::desired::Desired;
 use crate::observed::Observed;
+use crate::observed::data_record::CREATED_FOR;
 use crate::observed::labels::clean;
 use crate::resources::inventory::Part;
 use crate::resources::{customise, sample};
 use crate::storage::{claims, volumes};
-
-/// Annotation of the PVC that a restore fills: the confirmation of the restore that has created it.
-pub const CREATED_FOR: &str = "k0smotron.io/restore";
 
 /// The spec of the StatefulSet with the database, which may not exist yet.
 pub fn set_spec(observed: &Observed, desired: &Desired<'_>) -> Value {

@@ -8,10 +8,10 @@ use k0s::digest;
 use serde_json::json;
 use snapshot_jobs::{Outcome, job_name};
 
-use super::new_volume::{self, CREATED_FOR};
+use super::new_volume;
 use super::phases::{DataStep, DesiredJob, RETRY, Restore, Rules};
 use super::request;
-use crate::observed::data_record::{DataPhase, DataRecord};
+use crate::observed::data_record::{CREATED_FOR, DataPhase, DataRecord};
 use crate::observed::facts::{Object, PvcFact};
 use crate::preflight::keys;
 use crate::storage::{claims, copies};

@@ -11,6 +11,7 @@ use super::world::World;
 use crate::certificates::kept_cas;
 use crate::observed::Observed;
 use crate::observed::facts::{Object, SecretFact};
+use crate::observed::labels::CLUSTER_UID;
 use crate::observed::names::ordinal;
 use crate::resources::secrets::{KEEP_WITH_DATA, kept_entries};
 use crate::tests::simulation;
@@ -87,6 +88,10 @@ impl World {
         let before: Vec<_> = cas.iter().map(|ca| self.certificate_of(*ca)).collect();
         // Halfway through a replacement, either set of CAs is right.
         let are_settled = self.user.former_ca.is_none();
+        // A move takes the CAs along, and the cluster never adopts the outdated PVCs that it has left behind.
+        let is_of_former = |uid: &String| *uid != self.api.metadata.uid;
+        let are_left_by_move =
+            self.api.claims.iter().all(|it| it.labels.get(CLUSTER_UID).is_some_and(is_of_former));
         self.delete_cluster();
         if self.violation.is_some() {
             return;
@@ -109,7 +114,7 @@ impl World {
         self.require(serves, "the namesake does not serve");
         for (ca, before) in cas.into_iter().zip(before).filter(|(_, before)| before.is_some()) {
             let is_same = self.certificate_of(ca) == before;
-            self.require(is_same || !reuses || !are_settled, "kept data has lost a CA");
+            self.require(is_same || !reuses || !are_settled || are_left_by_move, "kept data has lost a CA");
             self.require(!is_same || reuses, "an empty cluster has an old CA");
         }
     }
