@@ -126,19 +126,15 @@ async fn create(state: &Path, demo: &Demo) -> Result<String> {
     let bed = Bed { cluster: Cluster::attach(state)?, k0s: K0s::find(k0s::VERSION)? };
     let hosts = fleet::list(state)?;
     let host = hosts.first().context("no host is running")?;
-    let adapt = |object: &mut Value| {
-        // A kubelet that is built from source reports no `+k0s`, and any kubelet is made to report this notation.
-        if object["kind"] == "Machine" {
-            object["spec"]["version"] = e2e::topology::kubernetes(&bed.k0s).into();
-        }
-        // On a slow computer they would lose their leases, and each restart would make it slower. There is one replica.
+    // On a slow computer they would lose their leases, and each restart would make it slower. There is one replica.
+    let without_leases = |object: &mut Value| {
         if testbed::timeout::factor() > 1 && object["kind"] == "K0smotronControlPlane" {
             for component in ["controllerManager", "scheduler"] {
                 object["spec"]["k0sConfig"]["spec"][component]["extraArgs"]["leader-elect"] = "false".into();
             }
         }
     };
-    while let Err(error) = demo.apply(&bed, host, &fleet::ssh_key(state), adapt) {
+    while let Err(error) = demo.apply(&bed, host, &fleet::ssh_key(state), without_leases) {
         // On a busy computer, a webhook that has just started may not answer yet.
         if progress.seconds() > testbed::timeout::minutes(1).as_secs_f64() {
             return Err(error);
