@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2030,SC2031 # note_disks keeps the facts to its subshell
 # A disk that is mounted at each boot, but not now, may have the database of another cluster. $H/disks lists the disks
-# that the bootstrap found empty, and the databases that are not known to be this machine's.
+# that the bootstrap found empty, the databases that are not known to be this machine's, and when the bootstrap began.
 # The options with which /etc/fstab mounts a directory at each boot; nothing if it does not.
 options_in_fstab() {
   grep -vs '^[[:space:]]*#' /etc/fstab | while read -r _ point _ options _; do
@@ -31,6 +31,7 @@ note_disks() (
   . "$H/facts"
   cd / || exit
   DATA_DIR=${DATA_DIR%/}
+  echo "began $(date +%s)" >> "$H/disks" || exit
   for d in "$DATA_DIR" "$DATA_DIR/etcd" "$DATA_DIR/db"; do
     if mounted "$d"; then note_disk "$d" || exit
     elif is_absent_disk "$d"; then
@@ -42,8 +43,20 @@ note_disks() (
     fi
   done
 )
+is_unseen_disk() { { mounted "$1" || [ -L "$1" ]; } && ! is_noted "$(disk_id "$1")"; }
+# Only where the bootstrap could not look, because a clock can be set back. Earlier releases have noted no time.
+predates_bootstrap() {
+  is_unseen_disk "${1%/*}" || is_unseen_disk "$DATA_DIR" || return 1
+  began=$(sed -n 's/^began //p' "$H/disks" 2>/dev/null | head -n 1)
+  birth=$(stat -c %W "$1")
+  # Not every file system or stat knows the birth. The last change is no earlier.
+  [ "$birth" -gt 0 ] 2>/dev/null || birth=$(stat -c %Y "$1")
+  [ "$birth" -lt "${began:-0}" ]
+}
 spare_other_databases() {
-  other=$(database_ids "$DATA_DIR" | while IFS= read -r i; do ! is_noted "$i" || printf '%s ' "${i#* * }"; done)
+  other=$(database_ids "$DATA_DIR" | while IFS= read -r i; do
+    if is_noted "$i" || predates_bootstrap "${i#* * }"; then printf '%s ' "${i#* * }"; fi
+  done)
   [ -z "$other" ] ||
     fail "${other% } may be another cluster's database, because its disk was not mounted; delete it yourself, or unmount the disk and remove its fstab entry or mount unit"
 }
