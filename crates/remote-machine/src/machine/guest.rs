@@ -59,8 +59,10 @@ pub(super) async fn pool(
         }
         hosts = reconcile.list(&controller.hosts, lender, &[]).await?;
     }
-    let remotes = [lender, &reconcile.key.namespace].map(|it| controller.all_remotes.list(it, &[])).concat();
-    Ok(PoolFacts::with_grants(domain, &reconcile.object, &facts(&hosts), &facts(&remotes), &facts(&grants)))
+    let [ours, theirs] =
+        [reconcile.key.namespace.as_str(), lender].map(|it| controller.all_remotes.list(it, &[]));
+    let (ours, theirs) = (facts(&ours), facts(&theirs));
+    Ok(PoolFacts::with_grants(domain, &reconcile.object, &facts(&hosts), &ours, &theirs, &facts(&grants)))
 }
 
 impl Observed {

@@ -210,7 +210,7 @@ pub(super) async fn observe(
     } else if pooled::uses_pool(remote) {
         let hosts = reconcile.list_here(&controller.hosts, &[]).await?;
         let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
-        observed.pool = PoolFacts::in_domain(domain, remote, &facts(&hosts), &facts(&remotes));
+        observed.pool = PoolFacts::of(domain, remote, &facts(&hosts), &facts(&remotes));
     }
     if observed.needs_input() {
         observed.input = Some(input(controller, &observed).await?);

@@ -13,9 +13,9 @@ use super::deletion::leaves_foreign_bootstrap;
 use super::namesakes;
 use super::observe::Observed;
 use crate::failure::{Failure, Reason};
-use crate::names::{CLEAN_UP, LAST_FAILURE, LOAN, NOT_UNDONE, POOLED_MACHINE};
+use crate::names::{CLEAN_UP, LAST_FAILURE, NOT_UNDONE, POOLED_MACHINE};
 use crate::pool::inventory::{
-    Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for,
+    Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_lent, is_reserved, is_reserved_for,
     is_surplus, lender,
 };
 use crate::pool::{Denial, grants};
@@ -36,45 +36,33 @@ pub struct PoolFacts {
 }
 
 impl PoolFacts {
-    /// What follows for a RemoteMachine from the hosts and the RemoteMachines of its namespace.
-    pub fn of(remote: &RemoteMachine, hosts: &[&PooledRemoteMachine], remotes: &[&RemoteMachine]) -> Self {
-        Self::in_domain(None, remote, hosts, remotes)
-    }
-
-    /// Like `of`, if the RemoteMachine's Machine asks for this failure domain.
-    pub fn in_domain(
+    /// What follows for a RemoteMachine from the hosts and the RemoteMachines of its namespace. `domain` is the failure
+    /// domain that its Machine asks for.
+    pub fn of(
         domain: Option<&str>,
         remote: &RemoteMachine,
         hosts: &[&PooledRemoteMachine],
         remotes: &[&RemoteMachine],
     ) -> Self {
-        Self::with_grants(domain, remote, hosts, remotes, &[])
+        Self::with_grants(domain, remote, hosts, remotes, remotes, &[])
     }
 
-    /// Like `in_domain`, for a pool in any namespace. Hosts and grants are those of the pool's namespace, and the
-    /// RemoteMachines those of both.
+    /// Like `of`, for a pool in any namespace. Hosts, grants and `pool_remotes` are those of the pool's namespace.
     pub fn with_grants(
         domain: Option<&str>,
         remote: &RemoteMachine,
         hosts: &[&PooledRemoteMachine],
         remotes: &[&RemoteMachine],
+        pool_remotes: &[&RemoteMachine],
         grants: &[&PoolGrant],
     ) -> Self {
         let mut own: Vec<_> = hosts.iter().copied().filter(|host| is_own(host, remote)).cloned().collect();
         if !own.is_empty() || !needs_host(remote) {
-            own.sort_by_key(|host| !host.annotations().contains_key(LOAN));
+            own.sort_by_key(|host| !is_lent(host));
             return Self { own, ..Self::default() };
         }
         let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
-        let remotes_in = |namespace: &str| -> Vec<_> {
-            remotes
-                .iter()
-                .copied()
-                .filter(|it| it.metadata.namespace.as_deref().unwrap_or_default() == namespace)
-                .collect()
-        };
-        let inventory = Inventory::new(hosts, &remotes_in(lender(remote).unwrap_or(namespace)));
-        let remotes = &remotes_in(namespace);
+        let inventory = Inventory::new(hosts, pool_remotes);
         let fellows = namesakes::in_cluster(remote, remotes);
         if lender(remote).is_some() {
             let pool = remote.spec.desired_pool().unwrap_or_default();
@@ -194,10 +182,12 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
     let is_cleaned = (observed.task.as_ref())
         .is_some_and(|task| matches!(task.state, State::Cleaned { .. } | State::NotOurs { .. }));
     observed.pool.own.iter().find_map(|host| {
-        let is_lent = host.annotations().contains_key(LOAN);
         // Whatever a guest asks for, only a cleanup ends a loan, and a host without one needs none.
-        let dirty =
-            if observed.is_guest() { is_lent && (!is_cleaned || still_used) } else { dirty || still_used };
+        let dirty = if observed.is_guest() {
+            is_lent(host) && (!is_cleaned || still_used)
+        } else {
+            dirty || still_used
+        };
         if dirty && !is_dirty(host) && !is_surplus(host, remote) {
             return Some(Step::MarkHostDirty {
                 host: Box::new(host.clone()),
@@ -213,7 +203,7 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
         if time.as_ref() != host.annotations().get(LAST_FAILURE) && !is_surplus(host, remote) {
             return Some(Step::SetLastFailure { host: Box::new(host.clone()), time });
         }
-        if is_lent {
+        if is_lent(host) {
             return Some(Step::EndLoan(Box::new(host.clone())));
         }
         is_reserved(host).then(|| Step::ReleaseHost(Box::new(host.clone())))

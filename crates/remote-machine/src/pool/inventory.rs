@@ -194,6 +194,10 @@ pub(crate) fn is_dirty(host: &PooledRemoteMachine) -> bool {
     host.annotations().contains_key(NOT_CLEAN)
 }
 
+pub(crate) fn is_lent(host: &PooledRemoteMachine) -> bool {
+    host.annotations().contains_key(LOAN)
+}
+
 pub(crate) fn is_reserved(host: &PooledRemoteMachine) -> bool {
     host.status.as_ref().is_some_and(|status| status.reserved == Some(true))
 }
@@ -226,7 +230,7 @@ pub(crate) fn is_bound_to(host: &PooledRemoteMachine, remote: &RemoteMachine) ->
         // Another namespace can write any address into its objects, so only the host's own record counts.
         return Pending::of_loan(host).is_some_and(|loan| loan.is_owed_by(remote));
     }
-    is_bound(remote) && is_same_host(host, remote) && !host.annotations().contains_key(LOAN)
+    is_bound(remote) && is_same_host(host, remote) && !is_lent(host)
 }
 
 pub(crate) fn is_same_host(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
@@ -243,5 +247,5 @@ pub(crate) fn is_surplus(host: &PooledRemoteMachine, remote: &RemoteMachine) -> 
     binding.is_some()
         && binding != host.metadata.name.as_ref()
         && !is_same_host(host, remote)
-        && !host.annotations().contains_key(LOAN)
+        && !is_lent(host)
 }

@@ -11,7 +11,7 @@ use kube::ResourceExt as _;
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 
-use super::inventory::{awaited, is_reserved, last_namespace};
+use super::inventory::{awaited, is_lent, is_reserved, last_namespace};
 use super::late::Pending;
 use crate::hop::Hop;
 use crate::names::{
@@ -70,7 +70,7 @@ pub(crate) fn end_loan<A>(host: &PooledRemoteMachine) -> Effect<A> {
 
 /// Adds the end of a loan to a patch of annotations. A reinstallation from before its end does not count.
 fn without_loan(host: &PooledRemoteMachine, mut annotations: Value) -> Value {
-    if host.annotations().contains_key(LOAN) {
+    if is_lent(host) {
         for key in [LOAN, ANNOTATION_BLOCK_MOVE, MARK_REINSTALLED] {
             annotations[key] = Value::Null;
         }

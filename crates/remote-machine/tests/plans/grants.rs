@@ -19,7 +19,7 @@ fn grant(team: &str, limit: u8, used_hosts: Option<&str>) -> PoolGrant {
 
 fn observe(mut observed: Observed, hosts: &[PooledRemoteMachine], grants: &[PoolGrant]) -> Observed {
     let (hosts, grants) = (Vec::from_iter(hosts), Vec::from_iter(grants));
-    observed.pool = PoolFacts::with_grants(None, &observed.remote, &hosts, &[], &grants);
+    observed.pool = PoolFacts::with_grants(None, &observed.remote, &hosts, &[], &[], &grants);
     observed.distrust_guest();
     observed
 }

@@ -45,7 +45,7 @@ pub fn bound(spec: Value) -> Value {
 }
 
 pub fn among(mut observed: Observed, hosts: &[PooledRemoteMachine], others: &[&RemoteMachine]) -> Observed {
-    observed.pool = PoolFacts::of(&observed.remote, &hosts.iter().collect::<Vec<_>>(), others);
+    observed.pool = PoolFacts::of(None, &observed.remote, &hosts.iter().collect::<Vec<_>>(), others);
     observed
 }
 

@@ -79,7 +79,7 @@ fn chosen(
     hosts: &[PooledRemoteMachine],
     others: &[&RemoteMachine],
 ) -> String {
-    let facts = PoolFacts::in_domain(Some(domain), remote, &Vec::from_iter(hosts), others);
+    let facts = PoolFacts::of(Some(domain), remote, &Vec::from_iter(hosts), others);
     facts.choice.unwrap().spec.failure_domain.unwrap()
 }
 
@@ -135,10 +135,7 @@ fn r60_a_clean_host_comes_before_one_with_the_remains_of_another_bootstrap() {
         let mut hosts = [2, 3].map(|n| host(n, json!({})));
         hosts[used].annotations_mut().insert("k0smotron.io/bootstrap-not-undone".into(), "former".into());
         let choice = |hosts: &[PooledRemoteMachine]| {
-            PoolFacts::in_domain(None, &waiting("w").remote, &Vec::from_iter(hosts), &[])
-                .choice
-                .unwrap()
-                .name_any()
+            PoolFacts::of(None, &waiting("w").remote, &Vec::from_iter(hosts), &[]).choice.unwrap().name_any()
         };
         assert_eq!(choice(&hosts), hosts[1 - used].name_any());
         assert_eq!(choice(&hosts[used..=used]), hosts[used].name_any());
