@@ -174,11 +174,9 @@ pub(super) fn no_host(remote: &RemoteMachine, denial: Denial) -> String {
     let (pool, own) =
         (format!("pool {name:?} of namespace {lender}"), remote.namespace().unwrap_or_default());
     match denial {
-        Denial::NoGrant => format!(
-            "no PoolGrant lets namespace {own} use {pool}; ask its owners for one, or correct spec.pool and spec.poolNamespace"
-        ),
+        Denial::NoGrant => format!("no PoolGrant lets namespace {own} use {pool}; ask its owners for one"),
         Denial::AtLimit { limit, unused: 0 } => format!(
-            "namespace {own} has reached its limit of {limit} in {pool}; delete a Machine, or ask for a higher limit"
+            "namespace {own} has reached its limit of {limit} in {pool}; ask its owners for a higher limit"
         ),
         Denial::AtLimit { limit, unused } => format!(
             "namespace {own} has reached its limit of {limit} in {pool}, counting {unused} that it has not returned clean; \

@@ -109,10 +109,7 @@ fn no_free_host(observed: &Observed) -> String {
     if states.len() > HOSTS_SHOWN {
         hosts.push(format!("and {} more", states.len() - HOSTS_SHOWN));
     }
-    format!(
-        "pool {pool:?} has no free host: {}; add a PooledRemoteMachine to the pool, or free one of these",
-        hosts.join(", ")
-    )
+    format!("pool {pool:?} has no free host: {}; add a PooledRemoteMachine to the pool", hosts.join(", "))
 }
 
 fn message_or_reason(condition: &Condition) -> &str {
