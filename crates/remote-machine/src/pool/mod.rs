@@ -43,6 +43,7 @@ pub async fn run(context: Context, concurrency: usize) {
     let tasks = Tasks::new(Semaphore::MAX_PERMITS, wake, context.stop().clone());
     let controller = Arc::new(Pools {
         client: context.client().clone(),
+        namespaces: context.scope().namespaces.clone(),
         hosts: hosts.clone(),
         remotes: remotes.clone(),
         tasks,
@@ -81,6 +82,8 @@ pub(crate) fn in_namespace<P: Clone + Send + Sync + 'static, K, T: PartialEq>(
 
 struct Pools {
     client: kube::Client,
+    /// Those of `--namespace`; empty for all.
+    namespaces: Vec<String>,
     tasks: Arc<Tasks>,
     turns: late::Turns,
     hosts: Cache<PooledRemoteMachine>,

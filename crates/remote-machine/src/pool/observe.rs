@@ -1,5 +1,6 @@
 //! What a reconcile looks at.
 
+use anyhow::Context as _;
 use api::{PooledRemoteMachine, RemoteMachine};
 use reconcile::Reconcile;
 
@@ -47,12 +48,24 @@ pub(super) async fn observe(
     let hosts = controller.hosts.list(namespace, &[]);
     let host = &reconcile.object;
     let is_used = remotes.iter().any(|it| is_same_host(host, &it.fact));
+    let mut unwatched = None;
     if let Some(key) = borrowing_machine(host) {
-        remotes.extend(reconcile.get(&controller.remotes, &key).await?);
+        remotes.extend(
+            if controller.namespaces.is_empty() || controller.namespaces.contains(&key.namespace) {
+                reconcile.get(&controller.remotes, &key).await?
+            } else {
+                // The cache would say that the RemoteMachine is gone, and each live read that it is not.
+                let why =
+                    format!("this manager does not watch namespace {}; add it to --namespace", key.namespace);
+                unwatched = Some(why.clone());
+                controller.remotes.get_live(&key).await.context(why)?
+            },
+        );
     }
     Ok(ObservedHost {
         pool: Observed::of(host, &facts(&hosts), &facts(&remotes)),
         is_used,
+        unwatched,
         task: controller.tasks.of(&reconcile.key, host.metadata.uid.as_deref().unwrap_or_default()),
         now: reconcile.now,
     })

@@ -7,7 +7,7 @@ mod act;
 mod tests;
 mod turns;
 
-use api::reasons::pooled_remote_machine::{clean, events};
+use api::reasons::pooled_remote_machine::{clean, events, ready};
 use api::remote_machine::CleanUpPolicy;
 use api::{PooledRemoteMachine, PooledRemoteMachineStatus, RemoteMachine};
 use jiff::Timestamp;
@@ -79,6 +79,8 @@ pub(super) struct ObservedHost {
     pub pool: Observed,
     /// A RemoteMachine has the address of the host.
     pub is_used: bool,
+    /// What to tell if the host is lent to a namespace that this manager does not watch.
+    pub unwatched: Option<String>,
     pub task: Option<Task>,
     pub now: Timestamp,
 }
@@ -100,6 +102,11 @@ pub(super) fn plan(observed: &ObservedHost) -> Plan<PooledRemoteMachineStatus, A
     let (mut plan, host) = (super::plan::of_reservation(&observed.pool), &observed.pool.host);
     if decide(&observed.pool) != Step::Settled {
         return plan;
+    }
+    if let Some(why) = &observed.unwatched
+        && let Some(condition) = plan.conditions.iter_mut().find(|it| it.type_ == ready::TYPE)
+    {
+        condition.message = format!("{}, but {why}", condition.message);
     }
     if observed.pool.state != HostState::NotClean || observed.is_used || Pending::of(host).is_none() {
         plan.effects.extend(observed.task.as_ref().map(|_| Effect::Act(Action::Forget)));

@@ -17,6 +17,7 @@ fn given_up(state: Option<Value>) -> ObservedHost {
     ObservedHost {
         pool: Observed::of(&host, &[&host], &[]),
         is_used: false,
+        unwatched: None,
         task,
         now: Timestamp::UNIX_EPOCH,
     }
@@ -49,4 +50,24 @@ fn r55_a_host_that_is_used_or_that_the_user_holds_back_is_not_cleaned() {
         change(&mut observed);
         assert_eq!(plan(&observed).effects, [Effect::Act(Action::Forget)]);
     }
+}
+
+#[test]
+fn r63_a_host_that_is_lent_to_an_unwatched_namespace_stays_reserved_and_says_so() {
+    let host: PooledRemoteMachine = from_value(json!({
+        "metadata": {"name": "h", "namespace": "ns"},
+        "spec": {"pool": "p", "machine": {"address": "192.0.2.1", "sshKeyRef": {"name": "key"}}},
+        "status": {"reserved": true, "machineRef": {"name": "m", "namespace": "red"}},
+    }))
+    .unwrap();
+    let remote: RemoteMachine =
+        from_value(json!({"metadata": {"name": "m", "namespace": "red"}, "spec": {}})).unwrap();
+    let next = plan(&ObservedHost {
+        pool: Observed::of(&host, &[&host], &[&remote]),
+        unwatched: Some("red is not watched".to_owned()),
+        ..given_up(None)
+    });
+    assert_eq!((next.step, next.effects.len()), ("Settled", 0));
+    let message = &next.conditions.iter().find(|it| it.type_ == ready::TYPE).unwrap().message;
+    assert!(message.contains("is reserved") && message.ends_with(", but red is not watched"), "{message}");
 }
