@@ -88,7 +88,6 @@ impl Reader<'_> {
         let mut plain = shop.clone();
         plain["metadata"]["labels"] = json!({});
         set_variable(&mut plain, "backup", store.backup());
-        set_variable(&mut plain, "storage", json!({"etcd": {"persistence": {"size": "4Gi"}}}));
         fs::write(self.home.join("plain.yaml"), plain.to_string())?;
         fs::write(self.home.join("shop.yaml"), shop.to_string())?;
 
@@ -108,8 +107,11 @@ impl Reader<'_> {
         );
         self.types("kubectl apply -f shop.yaml").await?;
         let has_them = |it: &Value| {
-            it["spec"]["backup"]["before"].is_null()
-                && it["spec"]["storage"]["etcd"]["persistence"]["maxSize"] == "7Gi"
+            // The manual's Cluster sets no `maxSize`, because volumes grow by default.
+            let grows = serde_json::from_value::<api::HostedControlPlaneSpec>(it["spec"].clone())
+                .is_ok_and(|spec| spec.max_volume_size().is_some_and(|(_, size)| size == "7Gi"));
+            let backup = &it["spec"]["backup"];
+            grows && backup["before"].is_null() && backup["schedule"] == "0 */6 * * *"
         };
         run.until(HOSTED_CONTROL_PLANE, "shop", "it has the safeguards", has_them).await?;
         self.types(&format!(
