@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 
 use super::fingerprint::Fingerprint;
-use super::spare::{self, STATE, Spare};
+use super::spare::{self, PREPARING, STATE, Spare, TAKEN};
 use crate::management::{Management, kind};
 use crate::object::parts_of;
 use crate::up::extend::Age;
@@ -57,7 +57,7 @@ pub async fn claim(
             bail!("the pool's spares have images that no --load of this job has");
         }
         let others: Vec<_> =
-            all.iter().map(|it| (it.fingerprint().differences(&desired), it.is_taken())).collect();
+            all.iter().map(|it| (it.fingerprint().differences(&desired), it.state())).collect();
         bail!(why_not(&others, &management.namespace))
     };
     let missed =
@@ -98,9 +98,12 @@ async fn take(
     checked.with_context(|| format!("cannot use spare {}", spare.name()))
 }
 
-/// `others` has how each cluster of a pool differs from the job's recipe, and whether a job has it.
-fn why_not(others: &[(Vec<&str>, bool)], namespace: &str) -> String {
-    let relevant = others.iter().filter(|(differences, is_taken)| differences.is_empty() || !is_taken);
+/// `others` has how each cluster of a pool differs from the job's recipe, and its [`STATE`].
+fn why_not(others: &[(Vec<&str>, &str)], namespace: &str) -> String {
+    if others.iter().any(|(differences, state)| differences.is_empty() && *state == PREPARING) {
+        return "the pool's next spare is still being prepared".to_owned();
+    }
+    let relevant = others.iter().filter(|(differences, state)| differences.is_empty() || *state != TAKEN);
     match relevant.map(|(differences, _)| differences).min_by_key(|it| it.len()) {
         None => format!("no `kubectl k0smotron pool` keeps spares in namespace {namespace}"),
         Some(none) if none.is_empty() => "the pool has no spare left".to_owned(),
@@ -110,7 +113,15 @@ fn why_not(others: &[(Vec<&str>, bool)], namespace: &str) -> String {
 
 #[test]
 fn a_miss_names_the_nearest_pool() {
-    assert!(why_not(&[(vec!["--key"], true)], "ci").ends_with("keeps spares in namespace ci"));
-    assert!(why_not(&[(vec!["--key"], false), (vec![], true)], "ci").ends_with("no spare left"));
-    assert!(why_not(&[(vec!["a", "b"], false), (vec!["--key"], false)], "ci").ends_with("differ in --key"));
+    use spare::FREE;
+    assert!(why_not(&[(vec!["--key"], TAKEN)], "ci").ends_with("keeps spares in namespace ci"));
+    assert!(why_not(&[(vec!["--key"], FREE), (vec![], TAKEN)], "ci").ends_with("no spare left"));
+    assert!(why_not(&[(vec!["a", "b"], FREE), (vec!["--key"], FREE)], "ci").ends_with("differ in --key"));
+}
+
+#[test]
+fn a_miss_mentions_a_preparation_only_if_the_job_could_use_that_spare() {
+    assert!(why_not(&[(vec![], PREPARING)], "ci").ends_with("still being prepared"));
+    assert!(why_not(&[(vec![], TAKEN), (vec![], PREPARING)], "ci").ends_with("still being prepared"));
+    assert!(why_not(&[(vec!["--key"], PREPARING)], "ci").ends_with("differ in --key"));
 }

@@ -24,7 +24,7 @@ use crate::up::{in_seconds, patiently};
 pub const STATE: &str = "k0smotron.io/spare";
 pub const PREPARING: &str = "preparing";
 pub const FREE: &str = "free";
-const TAKEN: &str = "taken";
+pub const TAKEN: &str = "taken";
 /// Label of a spare cluster: the digest of the recipe.
 pub const RECIPE: &str = "k0smotron.io/recipe";
 /// Annotation of a spare cluster: the [`Fingerprint`].
@@ -95,12 +95,13 @@ impl Spare {
         self.hosted["metadata"]["annotations"][key].as_str().unwrap_or_default()
     }
 
-    pub fn is_free(&self) -> bool {
-        label(&self.hosted, STATE) == Some(FREE)
+    /// The value of [`STATE`].
+    pub fn state(&self) -> &str {
+        label(&self.hosted, STATE).unwrap_or_default()
     }
 
-    pub fn is_taken(&self) -> bool {
-        label(&self.hosted, STATE) == Some(TAKEN)
+    pub fn is_free(&self) -> bool {
+        self.state() == FREE
     }
 
     pub fn is_held_by(&self, holder: &str) -> bool {
