@@ -8,13 +8,16 @@ mod state;
 mod tests;
 
 use anyhow::Result;
+use api::reasons::cluster::control_plane_functional::HIBERNATED;
 use jiff::Timestamp;
 use reconcile::clock;
 use serde_json::json;
 
+use crate::describe::Finding;
 use crate::management::Management;
 use crate::output::{self, roughly};
 use row::Row;
+use state::State;
 
 /// `describe` and `-o json` have the whole message.
 const LONGEST_MESSAGE: usize = 100;
@@ -94,8 +97,18 @@ fn cells(row: &Row, now: Timestamp) -> [String; 10] {
         backup,
         row.certificate_expiry.map(expiry),
         row.database_size.map(|bytes| format!("{} MiB", bytes >> 20)),
-        (row.finding.as_ref())
-            .map(|it| format!("{}: {}", it.reason, cluster_api::shortened(&it.why, LONGEST_MESSAGE))),
+        row.finding.as_ref().map(|it| finding(row, it)),
     ]
     .map(|cell| cell.unwrap_or_else(|| "-".to_owned()))
+}
+
+fn finding(row: &Row, Finding { reason, why, .. }: &Finding) -> String {
+    // The manager's message names a field that a control plane or a class may overwrite. The command finds the right one.
+    if row.state == State::Asleep && reason == HIBERNATED.name {
+        return format!(
+            "{reason}: to wake it, run `kubectl k0smotron wake -n {} {}`",
+            row.namespace, row.name
+        );
+    }
+    format!("{reason}: {}", cluster_api::shortened(why, LONGEST_MESSAGE))
 }

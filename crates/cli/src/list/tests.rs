@@ -104,6 +104,17 @@ fn each_state_comes_with_the_finding_that_explains_it() {
 }
 
 #[test]
+fn a_sleeping_cluster_names_the_command_that_wakes_it_unless_it_is_waking() {
+    let asleep = ["Available False Hibernated", "ControlPlaneFunctional False Hibernated"];
+    for hibernate in [true, false] {
+        let hosted = vec![hosted("shop", &asleep, json!({"spec": {"hibernate": hibernate}}))];
+        let text = table(&Fleet { hosted, ..Fleet::default() }.rows(now()), false, now());
+        assert_eq!(text.contains("`kubectl k0smotron wake -n red shop`"), hibernate, "{text}");
+        assert_eq!(text.contains("spec.hibernate"), !hibernate, "{text}");
+    }
+}
+
+#[test]
 fn an_edit_that_no_manager_has_seen_is_no_fault() {
     let hosted = vec![hosted("shop", &[UP], json!({"metadata": {"generation": 2}}))];
     assert_eq!(Fleet { hosted, ..Fleet::default() }.rows(now())[0].state, State::Progressing);
