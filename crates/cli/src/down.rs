@@ -194,10 +194,27 @@ async fn report_volumes(management: &Management, hosted: &Value) {
         let (kind, ca) = (kind::<Secret>(), spec.certificate_secret(name(hosted), CertificateType::Ca));
         let secrets = tokio::try_join!(management.list(&kind, &own), management.get(&kind, &ca));
         let secrets = secrets.ok().map(|(generated, ca)| generated.into_iter().chain(ca).collect::<Vec<_>>());
-        let names = kept.iter().map(|it| name(it)).collect::<Vec<_>>().join(" ");
         let what = what_is_kept(&spec, name(hosted), &kept, secrets.as_deref());
-        output::note(&format!("{what}. To delete that too: {}", management.kubectl("delete pvc", &names)));
+        let how = how_to_delete(name(hosted), &kept, secrets.is_some(), |verb, rest| {
+            management.kubectl(verb, rest)
+        });
+        output::note(&format!("{what}. {how}"));
     }
+}
+
+/// `--purge` also works once the cluster is gone, but it has to list Secrets.
+fn how_to_delete(
+    cluster: &str,
+    claims: &[&Value],
+    may_list_secrets: bool,
+    kubectl: impl Fn(&str, &str) -> String,
+) -> String {
+    if may_list_secrets {
+        let down = kubectl("k0smotron down", cluster);
+        return format!("To delete all that is left of the cluster, including any Snapshots: {down} --purge");
+    }
+    let names = claims.iter().map(|it| name(it)).collect::<Vec<_>>().join(" ");
+    format!("To delete that too: {}", kubectl("delete pvc", &names))
 }
 
 /// The PVCs own the copy of the CAs, if there is one, and a user's CA has no owner. Not everybody may list Secrets.
@@ -324,5 +341,14 @@ mod tests {
             "{text}"
         );
         assert!(refusal("false").is_none() && refusal("True").is_some());
+    }
+
+    #[test]
+    fn a_purge_is_suggested_to_those_who_can_run_it() {
+        let claim = json!({"metadata": {"name": "data"}});
+        let how =
+            |may_list| how_to_delete("shop", &[&claim], may_list, |verb, rest| format!("{verb} {rest}"));
+        assert!(how(true).ends_with(": k0smotron down shop --purge"));
+        assert!(how(false).ends_with(": delete pvc data"));
     }
 }

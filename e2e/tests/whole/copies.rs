@@ -130,7 +130,7 @@ async fn a_deleted_cluster_is_purged_at_the_second_attempt(
     run.patch(CLUSTER, ORIGINAL, json!({"metadata": {"labels": {DELETION_PROTECTION: null}}})).await?;
     let notes = user.ends_with(0, &["down", ORIGINAL]).await?.1;
     run.log(&notes);
-    for part in ["nightly", "original-before-deletion-", "delete pvc", "--purge"] {
+    for part in ["nightly", "original-before-deletion-", "all that is left", "--purge"] {
         ensure!(notes.contains(part), "{part}: {notes}");
     }
     let stored = files(run, store, ORIGINAL)?;
