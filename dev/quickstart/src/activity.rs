@@ -44,9 +44,11 @@ impl Activity {
         self.builds.values().copied().reduce(|a, b| (a.0 + b.0, a.1 + b.1)).filter(|sum| sum.1 > 0)
     }
 
-    /// The fraction that is still to be compiled; 0 if the step counts nothing.
+    /// The fraction of the compilation's time that is still to come; 0 if the step counts nothing.
     pub fn left(&self) -> f64 {
-        self.sum().map_or(0.0, |(done, total)| 1.0 - f64::from(done) / f64::from(total))
+        // The largest crates come last: the final fifth of them takes half of the time.
+        let power = if self.builds.contains_key("cargo") { 3 } else { 1 };
+        self.sum().map_or(0.0, |(done, total)| 1.0 - (f64::from(done) / f64::from(total)).powi(power))
     }
 
     /// One line. The detail comes last, because a narrow terminal cuts off the end.

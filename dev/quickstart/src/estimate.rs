@@ -25,17 +25,21 @@ pub fn remaining(steps: &[Step], states: &[State]) -> f64 {
         let own = match state {
             State::Done(_) => 0.0,
             State::Waiting => step.seconds * pace,
-            // A step that is late still needs the time for what it has not compiled, and at least a tenth of its time.
-            State::Running(since, left) => {
-                let expected = step.seconds * pace;
-                (expected - since).max(expected * left.max(0.1))
-            }
+            State::Running(since, left) => of_running(step.seconds * pace, *since, *left),
         };
         let begins = steps.iter().zip(&ends).filter(|(other, _)| step.needs.contains(&other.name));
         let begins = begins.map(|(_, end)| *end).fold(0.0, f64::max);
         ends.push(begins + own);
     }
     ends.into_iter().fold(0.0, f64::max)
+}
+
+/// A step that counts its work goes on at its own pace. One that is late still needs a tenth of its expected time.
+fn of_running(expected: f64, since: f64, left: f64) -> f64 {
+    // A tenth of the work at the expected pace is added, because the first seconds say little about the rest.
+    let whole = (since + expected * 0.1) / (1.0 - left + 0.1);
+    let rest = if left > 0.0 { whole * left } else { expected - since };
+    rest.max(expected * 0.1)
 }
 
 /// How much slower than expected the finished steps were.
@@ -102,6 +106,20 @@ mod tests {
         states[1] = State::Done(STEPS[1].seconds * 2.0);
         let slower = remaining(&STEPS, &states) / here;
         assert!((1.7..=2.0).contains(&slower), "{slower}");
+    }
+
+    #[test]
+    fn the_estimate_keeps_falling_during_a_compilation_that_is_four_times_as_slow_as_expected() {
+        let mut activity = crate::activity::Activity::default();
+        let took = 1275.0;
+        let measured = [(300.0, 316), (450.0, 406), (600.0, 469), (750.0, 506), (900.0, 564)];
+        let estimates = measured.map(|(since, crates)| {
+            activity.read(&format!("Building [=> ] {crates}/594: api"));
+            let estimate = of_running(330.0, since, activity.left());
+            assert!((estimate - (took - since)).abs() < took / 5.0, "after {since} s: {estimate}");
+            estimate
+        });
+        assert!(estimates.is_sorted_by(|earlier, later| earlier - later > 60.0), "{estimates:?}");
     }
 
     #[test]
