@@ -11,8 +11,9 @@ mod shell;
 mod show;
 mod steps;
 
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, anyhow, bail};
 use tools::{Files, Tool};
@@ -26,6 +27,7 @@ fn main() -> ExitCode {
             root::run(&demo, &["status"])
                 .context("the clusters are not up; `hack/quickstart` starts or completes them")
         }),
+        ["store"] => store(),
         ["down"] => down(),
         ["shell", ref command @ ..] => return shell::open(command),
         // A step of `up`, which runs as a separate process.
@@ -81,6 +83,11 @@ fn up() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Replaces this process, so that the prompt returns only when the store has deleted its files. It needs no root.
+fn store() -> Result<()> {
+    Err(Command::new(demo()?).arg("store").exec()).context("cannot run the program demo")
 }
 
 fn down() -> Result<()> {

@@ -13,6 +13,7 @@ use e2e::{images, k0s, kubeconfigs, machines, repo, stand_in, table};
 use serde_json::Value;
 use testbed::cluster::{self, Cluster, ClusterOptions};
 use testbed::machine::{fleet, rootfs};
+use testbed::s3::{ACCESS_KEY, S3, SECRET_KEY};
 use testbed::tools::{self, Files, Tool};
 use testbed::{agent, debian};
 
@@ -47,6 +48,8 @@ enum Command {
     Host,
     /// Create a cluster with a worker, and show it
     Cluster,
+    /// Run an S3 store for the management cluster until this is interrupted
+    Store,
     /// Show what is running
     Status,
     /// Print a kubeconfig for both clusters
@@ -85,6 +88,7 @@ async fn main() -> Result<()> {
         Command::Image => images::import_k0s(&Cluster::attach(&state)?, &K0s::find(k0s::VERSION)?)?,
         Command::Host => drop(machines::up(1, &state, &K0s::find(k0s::VERSION)?).await?),
         Command::Cluster => println!("{}", create(&state, &demo).await?),
+        Command::Store => store().await?,
         Command::Status => {
             let cluster = Cluster::attach(&state)?;
             println!("{}", table::of(&demo, &cluster, &demo.kubeconfig(&cluster)?)?);
@@ -144,6 +148,19 @@ async fn create(state: &Path, demo: &Demo) -> Result<String> {
     }
     let kubeconfig = demo.ready(&bed.cluster, &progress).await?;
     Ok(format!("{}\nThe cluster runs {}.", table::of(demo, &bed.cluster, &kubeconfig)?, bed.k0s.describe()))
+}
+
+#[allow(clippy::print_stdout)] // the result of the command
+async fn store() -> Result<()> {
+    let store = S3::for_bed()
+        .context("cannot start the store; if the clusters are down, run `hack/quickstart` first")?;
+    store.create_bucket("backups")?;
+    println!(
+        "# The store has the bucket `backups`. Ctrl-C stops it and deletes its files. Paste this into your other shell:\n\
+         export S3_ENDPOINT={} AWS_ACCESS_KEY_ID={ACCESS_KEY} AWS_SECRET_ACCESS_KEY={SECRET_KEY}",
+        store.endpoint()
+    );
+    Ok(tokio::signal::ctrl_c().await?)
 }
 
 fn kubeconfigs(state: &Path, demo: &Demo) -> Result<String> {
