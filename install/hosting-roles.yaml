@@ -21,7 +21,8 @@ rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, watch, create, patch, delete]}
 ---
-# This one is optional, and needs a ClusterRoleBinding.
+# This one needs a ClusterRoleBinding. Control planes run without it, but nothing then protects data on node-local volumes
+# from a drain.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -29,7 +30,12 @@ metadata:
 rules:
   # For a namespace that does not exist yet.
   - {apiGroups: [""], resources: [namespaces], verbs: [get, create]}
-  # For a Service of type NodePort without externalAddress.
+  # For dead and drained nodes, and for a Service of type NodePort without externalAddress.
   - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+  # Whether a volume is tied to its node, and whether it honours fsGroup.
+  - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
+  - {apiGroups: [storage.k8s.io], resources: [csidrivers], verbs: [get]}
+  # A new cluster gets larger volumes if they could never grow.
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [list]}
   # For ingress and gateway: which version of TLSRoute is served.
   - {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [list, watch]}

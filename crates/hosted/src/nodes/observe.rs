@@ -69,8 +69,10 @@ impl Reader<'_> {
                 tie.clone()
             } else {
                 let api = Api::<PersistentVolume>::all(self.hosted.context.client().clone());
-                let volume =
-                    if_allowed(api.get_opt(name).await).context("cannot read the volume with the data")?;
+                let answer = if_allowed(api.get_opt(name).await.map(Some));
+                // Without the right, a budget would also block every drain for volumes that can move. The refusal is not
+                // remembered, so that a right that is granted later counts.
+                let Some(volume) = answer.context("cannot read the volume with the data")? else { continue };
                 volume.as_ref().and_then(local_volumes::tie)
             };
             volumes.insert(name.clone(), tie.clone());
