@@ -47,20 +47,18 @@ pub(super) fn warnings(spec: &HostedControlPlaneSpec) -> Vec<String> {
 
 fn risk_of(mount: &Mount, backend: Backend<'_>) -> Option<&'static str> {
     let (path, volume) = (Path::new(&mount.path), &mount.source);
-    let database = match backend {
-        Backend::Nats => "/nats-data",
-        Backend::Sqlite | Backend::DataSource => "/var/lib/k0s/db",
+    let holds_database = match backend {
+        Backend::Nats => path.starts_with("/nats-data"),
+        Backend::Sqlite | Backend::DataSource => mount.covers_sqlite(),
         Backend::Members | Backend::ExternalEtcd(_) => return None,
     };
-    let is_compared =
-        volume.persistent_volume_claim.is_some() || volume.host_path.is_some() || volume.nfs.is_some();
     if path.components().any(|it| it == Component::ParentDir) {
         Some("a path with '..' can hide the database unnoticed; write it without")
-    } else if path.starts_with(database) {
-        (!is_compared)
+    } else if holds_database {
+        (!mount.outlives_its_pod())
             .then_some("this volume holds the database, which is lost when it is replaced; use a PVC")
     } else {
-        let holds_data = is_compared || volume.empty_dir.is_some() || volume.ephemeral.is_some();
+        let holds_data = mount.outlives_its_pod() || volume.empty_dir.is_some() || volume.ephemeral.is_some();
         (backend == Backend::DataSource && holds_data && mount.read_only != Some(true)).then_some(
             "if the data source names a file on this volume, the cluster starts empty when that is replaced; keep such \
              files in /var/lib/k0s/db",

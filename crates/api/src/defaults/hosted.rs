@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::non_empty;
 use crate::hosted::{
-    EtcdStorage, ExternalEtcd, HostedControlPlaneSpec, NetworkPolicy, PortAllocation, ServiceType,
+    EtcdStorage, ExternalEtcd, HostedControlPlaneSpec, Mount, NetworkPolicy, PortAllocation, ServiceType,
     StorageType, VolumeRequest,
 };
 
@@ -179,12 +179,7 @@ impl HostedControlPlaneSpec {
 
     /// What hibernation would do to the data, unless that is safe.
     pub fn loss_by_hibernation(&self) -> Option<&'static str> {
-        let ends_with_pod = |it: &crate::hosted::Mount| {
-            std::path::Path::new(&it.path).starts_with("/var/lib/k0s/db")
-                && it.source.persistent_volume_claim.is_none()
-                && it.source.host_path.is_none()
-                && it.source.nfs.is_none()
-        };
+        let ends_with_pod = |it: &Mount| it.covers_sqlite() && !it.outlives_its_pod();
         match (self.backend(), self.persistence_type()) {
             (Backend::Sqlite, PersistenceType::Claim) if self.mounts.iter().any(ends_with_pod) => {
                 Some("would delete the data, which is in sqlite on a mount that ends with its pod")
@@ -341,7 +336,7 @@ impl HostedControlPlaneSpec {
 
     /// Whether an item of `spec.mounts` covers the folder of sqlite.
     pub fn mounts_the_database(&self) -> bool {
-        self.mounts.iter().any(|it| std::path::Path::new(&it.path).starts_with("/var/lib/k0s/db"))
+        self.mounts.iter().any(Mount::covers_sqlite)
     }
 
     /// The spec of the PVC for the data volume, if the user has written one.

@@ -47,6 +47,19 @@ pub struct Mount {
     pub source: Volume,
 }
 
+impl Mount {
+    /// Whether it is mounted at or below the folder of sqlite.
+    pub(crate) fn covers_sqlite(&self) -> bool {
+        std::path::Path::new(&self.path).starts_with("/var/lib/k0s/db")
+    }
+
+    /// Whether its files are known to stay when the pod is replaced.
+    pub(crate) fn outlives_its_pod(&self) -> bool {
+        let volume = &self.source;
+        volume.persistent_volume_claim.is_some() || volume.host_path.is_some() || volume.nfs.is_some()
+    }
+}
+
 impl<'de> Deserialize<'de> for Mount {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut fields = Map::deserialize(deserializer)?;
