@@ -84,6 +84,15 @@ impl World {
         }
     }
 
+    pub fn hibernate(&mut self, yes: bool) {
+        self.observed.spec.hibernate = Some(yes);
+        self.rounds(14);
+    }
+
+    pub fn old(&mut self) -> &mut Stored {
+        self.observed.restore.snapshots.get_mut("old").unwrap().spec.stored.as_mut().unwrap()
+    }
+
     pub fn new_claim(&mut self, name: &str) -> Object<PvcFact> {
         let (uid, labels) = (self.number().to_string(), [("cluster".to_owned(), "one".to_owned())].into());
         Object { uid, labels, ..named(&self.observed, name, bound()) }
