@@ -44,10 +44,9 @@ reasons! {
             remedy: "",
         }
         NO_FREE_HOST "NoFreeHost" {
-            meaning: "The pool has no free host; the message tells what its hosts are doing.",
+            meaning: "The pool has no free host for this RemoteMachine; the message tells why.",
             next: "The controller reserves a host as soon as one is free.",
-            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts. For a \
-                     pool in another namespace, ask its owners for a PoolGrant, a higher limit or more hosts.",
+            remedy: "Ask the owners of the pool for a host. If the pool is yours, add a PooledRemoteMachine to it.",
         }
         MISSING_FIELDS "MissingFields" {
             meaning: "The spec lacks a field that is needed to reach the host.",
@@ -244,10 +243,9 @@ reasons! {
             remedy: "",
         }
         NO_FREE_HOST "NoFreeHost" {
-            meaning: "The pool has no free host; the message tells what its hosts are doing.",
+            meaning: "The pool has no free host for this RemoteMachine; the message tells why.",
             next: "The controller reserves a host as soon as one is free.",
-            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts. For a \
-                     pool in another namespace, ask its owners for a PoolGrant, a higher limit or more hosts.",
+            remedy: "Ask the owners of the pool for a host. If the pool is yours, add a PooledRemoteMachine to it.",
         }
         POOLED_MACHINE_MISSING "PooledMachineMissing" {
             meaning: "The RemoteMachine has a host, but no PooledRemoteMachine is reserved for it.",

@@ -243,7 +243,7 @@
     heading: A pool without a free host
     cause: kubectl scale machinedeployment metal-workers --replicas 1
     names: no free host
-    advises: Add a PooledRemoteMachine
+    advises: add a PooledRemoteMachine to it
     remedy: kubectl apply -f spare.json
 
 - cluster: yard
