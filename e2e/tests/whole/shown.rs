@@ -8,8 +8,8 @@ use crate::support::{TestRun, eventually, kubectl};
 
 const KINDS: [&str; 5] =
     ["k0smotroncontrolplane", "clusters.k0smotron.io", "k0sworkerconfig", "remotemachine", "remotecluster"];
-/// Columns that are empty for the first cluster: it uses no pool of hosts.
-const NOT_USED: [&str; 1] = ["POOL"];
+/// The columns that must be empty for the first cluster: it uses no pool of hosts, has no backups, and nothing is wrong.
+const EMPTY: [&str; 4] = ["POOL", "BACKUP", "STALLED", "MESSAGE"];
 
 /// For a cluster that is ready. Cluster API reads our objects after we have written them, so its lines may change a
 /// moment later.
@@ -45,11 +45,11 @@ pub async fn clusterctl_and_kubectl_show_a_healthy_cluster(run: &TestRun, demo: 
                 let end = columns.get(index + 1).copied();
                 let (title, cell) = (cut(header, *start, end), cut(row, *start, end));
                 let filled = !cell.is_empty() && !cell.starts_with('<');
-                ensure!(filled || NOT_USED.contains(&title), "column {title} of {kind} is empty:\n{table}");
+                ensure!(filled != EMPTY.contains(&title), "column {title} of {kind} has {cell:?}:\n{table}");
             }
         }
     }
-    run.log("clusterctl describe shows all Ready or Available, and the columns of kubectl get are filled");
+    run.log("clusterctl describe shows all Ready or Available, and the columns of kubectl get agree");
     Ok(())
 }
 
