@@ -6,6 +6,9 @@
 //!
 //! Scenario `smoke`: one hosted cluster with a worker.
 //!
+//! Scenario `daily`: what CI runs. A hosted cluster and one on machines come up with workers, outlive an upgrade of the
+//! managers, and are deleted.
+//!
 //! Scenario `hosted`: the shipped template with a worker, each storage, and etcd faults.
 //!
 //! Scenario `machines`: a K0sControlPlane's life.
@@ -73,6 +76,9 @@ use support::{FaultyManager, Fleet, TestRun, with_other_namespaces_left_alone};
 use tokio::sync::oneshot;
 use tokio::try_join;
 
+/// The kinds that `kubectl k0smotron describe` must show for a control plane on machines.
+const PARTS_ON_MACHINES: [&str; 3] = ["K0sControlPlane", "MachineDeployment", "Machine"];
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     long::no_scenario_is_forgotten()?;
@@ -105,6 +111,7 @@ async fn chosen_scenarios(run: &TestRun) -> Result<()> {
         // It is a part of the start.
         "standalone" => {}
         "smoke" => Box::pin(smoke(run)).await?,
+        "daily" => Box::pin(daily(run)).await?,
         "hosted" => Box::pin(hosted(run)).await?,
         unpacked::NAME => Box::pin(unpacked::a_volume_moves_between_the_images(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
@@ -187,6 +194,21 @@ async fn smoke(run: &TestRun) -> Result<()> {
     fleet.stop().await
 }
 
+async fn daily(run: &TestRun) -> Result<()> {
+    let on_machines = async {
+        let on_machines = OnMachines::comes_up(run).await?;
+        plug_in::describe_shows_a_healthy_cluster(run, "metal", &PARTS_ON_MACHINES).await?;
+        Ok(on_machines)
+    };
+    let (on_machines, (fleet, demo)) = try_join!(Box::pin(on_machines), Box::pin(Hosted::first_works(run)))?;
+    on_machines.explain_failure(Box::pin(an_upgrade_of_the_managers_writes_nothing(run))).await?;
+    try_join!(
+        Box::pin(on_machines.ends()),
+        Box::pin(template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo))
+    )?;
+    fleet.stop().await
+}
+
 async fn hosted(run: &TestRun) -> Result<()> {
     let hosted = Hosted::comes_up(run).await?;
     silence(run).await?;
@@ -207,8 +229,7 @@ async fn upgrade(run: &TestRun) -> Result<()> {
 async fn changed_on_machines(run: &TestRun) -> Result<OnMachines<'_>> {
     let on_machines = OnMachines::comes_up(run).await?;
     on_machines.changes().await?;
-    let parts = ["K0sControlPlane", "MachineDeployment", "Machine"];
-    plug_in::describe_shows_a_healthy_cluster(run, "metal", &parts).await?;
+    plug_in::describe_shows_a_healthy_cluster(run, "metal", &PARTS_ON_MACHINES).await?;
     Ok(on_machines)
 }
 
@@ -263,7 +284,7 @@ impl Hosted {
         Demo { name: "first".into(), namespace: "default".into() }
     }
 
-    async fn comes_up(run: &TestRun) -> Result<Self> {
+    async fn first_works(run: &TestRun) -> Result<(Fleet, Demo)> {
         let (fleet, demo) = (Fleet::start(run).await?, Self::first());
         template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
         shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
@@ -272,6 +293,11 @@ impl Hosted {
         template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
         template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
         versions::manifests_in_v1beta2_restart_no_pod(run, &fleet, &demo).await?;
+        Ok((fleet, demo))
+    }
+
+    async fn comes_up(run: &TestRun) -> Result<Self> {
+        let (fleet, demo) = Box::pin(Self::first_works(run)).await?;
         let others = async {
             troubles::hosted_clusters_report_their_errors_and_recover(run).await?;
             machines::until_reactions_are_measured(run).await?;

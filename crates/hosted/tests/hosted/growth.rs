@@ -71,8 +71,8 @@ fn sizes(world: &World) -> Result<[String; 2]> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs root; run sudo hack/test"]
-async fn h35_three_members_and_a_data_volume_grow_whenever_the_manager_is_killed() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_h35_three_members_and_a_data_volume_grow_whenever_the_manager_is_killed() -> Result<()> {
     let world = World::new().await?;
     let outcomes = with_volumes(&world, Box::pin(with_each_failure(&world, failures(), grow_all))).await?;
     for outcome in outcomes {
@@ -153,7 +153,8 @@ async fn h35_a_class_that_cannot_grow_is_named_and_nothing_changes() -> Result<(
 
 /// `kubectl rollout restart` writes to the pod template, so a template that is built anew would be another revision.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn h35_what_others_have_added_to_the_pod_template_stays_and_so_does_the_pod() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_h35_what_others_have_added_to_the_pod_template_stays_and_so_does_the_pod() -> Result<()> {
     let world = World::new().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;

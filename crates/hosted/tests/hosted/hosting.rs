@@ -38,7 +38,8 @@ async fn pod(hosting: &World) -> Result<Option<String>> {
 
 /// It is one test, because each part needs the second API server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_control_plane_runs_in_another_cluster_and_leaves_nothing_there() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_a_control_plane_runs_in_another_cluster_and_leaves_nothing_there() -> Result<()> {
     let world = &World::new().await?;
     let hosting = &world.in_another_cluster().await?;
     let relay = Relay::to(&hosting.server.url()).await?;

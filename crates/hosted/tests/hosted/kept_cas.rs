@@ -124,7 +124,8 @@ async fn h56_a_deletion_ends_although_the_cas_cannot_be_copied() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn h9_cas_stay_with_the_data_in_a_hosting_cluster() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_h9_cas_stay_with_the_data_in_a_hosting_cluster() -> Result<()> {
     let world = World::new().await?;
     let hosting = world.in_another_cluster().await?;
     let kubeconfig = hosting.server.access("guest", &["system:masters"])?.kubeconfig();

@@ -57,7 +57,8 @@ async fn creation(world: &World, name: &str) -> Result<f64> {
 /// There are ten such clusters, although the manager does only one reconcile at a time. `bench unresponsive` measures the
 /// same with hundreds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clusters_whose_etcd_does_not_answer_delay_no_other_cluster() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_clusters_whose_etcd_does_not_answer_delay_no_other_cluster() -> Result<()> {
     let mut world = World::new().await?;
     world.managers.concurrency = 1;
     let _manager = world.manager(&FaultHandle::new())?;

@@ -16,7 +16,9 @@ async fn long_run_a_manager_that_is_killed_after_any_write_ends_with_the_same_ob
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn so_does_one_that_is_killed_during_an_update_a_rollout_and_a_remediation() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_a_manager_that_is_killed_during_an_update_a_rollout_and_a_remediation_ends_the_same()
+-> Result<()> {
     ends_the_same_if_killed(changes).await
 }
 

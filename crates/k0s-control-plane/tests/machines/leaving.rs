@@ -11,7 +11,8 @@ use crate::objects::{condition, is_deleting};
 use crate::world::{World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_controller_leaves_at_the_cost_of_the_quorum() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_no_controller_leaves_at_the_cost_of_the_quorum() -> Result<()> {
     let server = api_server().await?;
     of_two_deleted_machines_one_stays_until_a_replacement_has_joined(&server).await?;
     two_controllers_become_one_only_if_their_version_survives_that(&server).await?;

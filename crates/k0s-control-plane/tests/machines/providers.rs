@@ -12,7 +12,8 @@ use crate::objects::condition;
 use crate::world::{World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_control_plane_fits_other_providers() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_a_control_plane_fits_other_providers() -> Result<()> {
     let server = api_server().await?;
     the_version_and_the_label_are_chosen_once(&server).await?;
     the_only_controller_is_replaced_although_the_load_balancer_has_dropped_it(&server).await?;

@@ -13,7 +13,8 @@ use crate::of_go::{self, RECORD, VERSION};
 use crate::world::{World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn t20_a_manager_that_is_killed_after_each_write_keeps_everything_and_a_later_change_rolls()
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_t20_a_manager_that_is_killed_after_each_write_keeps_everything_and_a_later_change_rolls()
 -> Result<()> {
     let server = api_server().await?;
     let world = &mut World::new(&server, "of-go", 3, VERSION).await?;

@@ -133,8 +133,8 @@ fn test(alert: &str, series: &[Series]) -> Value {
 }
 
 #[test]
-#[ignore = "needs root; run sudo hack/test"]
-fn p_28_each_alert_fires_and_ends() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+fn long_run_p_28_each_alert_fires_and_ends() -> Result<()> {
     let leader = |values| {
         vec![
             manager("k0smotron_build_info", values),

@@ -17,7 +17,8 @@ const ACCOUNT: &str = "serviceaccount/k0smotron-backup";
 const CORE: &str = "clusters.cluster.x-k8s.io/metal";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn h161_h162_a_prune_in_the_foreground_waits_for_its_snapshot() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_h161_h162_a_prune_in_the_foreground_waits_for_its_snapshot() -> Result<()> {
     let bed =
         Bed::bare(ControlPlaneOptions { controller_manager: true, ..ControlPlaneOptions::default() }).await?;
     bed.install_cluster_api().await?;

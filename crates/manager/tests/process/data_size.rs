@@ -135,7 +135,8 @@ async fn warnings(bed: &Bed, namespace: &str) -> Result<Vec<String>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_first_controller_of_the_aws_template_fits_ec2_or_gets_a_warning() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_the_first_controller_of_the_aws_template_fits_ec2_or_gets_a_warning() -> Result<()> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
     bed.install(&bundle::objects(Bundle::Everything, IMAGE)?).await?;
     bed.install_cluster_api().await?;

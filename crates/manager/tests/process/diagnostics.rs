@@ -150,7 +150,9 @@ async fn p_26_metrics_have_the_names_and_labels_of_the_go_implementation() -> Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p_18_readyz_waits_for_the_caches_and_healthz_does_not_depend_on_the_api_server() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_p_18_readyz_waits_for_the_caches_and_healthz_does_not_depend_on_the_api_server()
+-> Result<()> {
     let mut bed = Bed::with(Bundle::Standalone).await?;
     bed.server.stop_apiserver();
     let mut manager = bed.manager("health", Bundle::Standalone, &["--insecure-diagnostics"])?;

@@ -405,7 +405,8 @@ async fn p_44_the_newer_manager_does_all_that_was_left(bed: &Bed) -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_manager_that_lacks_a_feature_changes_nothing_and_one_that_has_it_goes_on() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_a_manager_that_lacks_a_feature_changes_nothing_and_one_that_has_it_goes_on() -> Result<()> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
     for bundle in PROVIDERS {
         bed.install(&bundle::objects(bundle, IMAGE)?).await?;

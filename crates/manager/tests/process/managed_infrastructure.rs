@@ -18,7 +18,9 @@ const CONTROL_PLANE: &str = "k0smotroncontrolplanes.controlplane.cluster.x-k8s.i
 const AWS_CLUSTER: &str = "awsclusters.infrastructure.cluster.x-k8s.io";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn k_25_a_managed_aws_cluster_is_provisioned_and_its_worker_gets_bootstrap_data() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_k_25_a_managed_aws_cluster_is_provisioned_and_its_worker_gets_bootstrap_data() -> Result<()>
+{
     let bed =
         Bed::bare(ControlPlaneOptions { controller_manager: true, ..ControlPlaneOptions::default() }).await?;
     bed.install(&[bundle::objects(Bundle::Everything, IMAGE)?, crds()?].concat()).await?;

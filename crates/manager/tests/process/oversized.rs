@@ -16,7 +16,8 @@ const TENANT: &str = "tenant";
 const MOST_CPU_SECONDS: f64 = 4.0;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p48_oversized_inputs_are_refused_cheaply_and_a_stranger_learns_nothing() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_p48_oversized_inputs_are_refused_cheaply_and_a_stranger_learns_nothing() -> Result<()> {
     let (bed, port) = (Bed::bare(ControlPlaneOptions::default()).await?, Port::reserve()?);
     bed.install_cluster_api().await?;
     install_with_local_webhooks(&bed.admin, &bundle::objects(Bundle::Everything, IMAGE)?, port.number())

@@ -18,7 +18,8 @@ const OWN_NAMESPACE: &str = "namespace/k0smotron";
 const ORDER: &str = "uninstall in this order";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p_53_clusters_outlast_an_uninstallation_and_one_in_order_leaves_nothing() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_p_53_clusters_outlast_an_uninstallation_and_one_in_order_leaves_nothing() -> Result<()> {
     story(ControlPlaneOptions::default()).await
 }
 

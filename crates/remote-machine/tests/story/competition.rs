@@ -24,7 +24,8 @@ fn restarts() -> u16 {
 }
 
 #[tokio::test]
-async fn r14_a_hundred_machines_share_sixty_hosts_under_deletions_conflicts_and_restarts() {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_r14_a_hundred_machines_share_sixty_hosts_under_deletions_conflicts_and_restarts() {
     let world = World::new().await;
     let mut hosts = Vec::new();
     for number in 0..HOSTS {

@@ -51,9 +51,9 @@ pub fn scenario() -> String {
     std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default()
 }
 
-/// Whether to run the variants for which CI has no time: in the long run, and if a scenario is chosen by name.
+/// Whether to run the variants for which CI has no time: in the long run, and in a scenario that runs alone.
 pub fn runs_all_variants() -> bool {
-    testbed::is_long_run() || !scenario().is_empty()
+    testbed::is_long_run() || !["", "daily"].contains(&&*scenario())
 }
 
 /// The state of the test run: the test bed, a client for it, and a clock.

@@ -24,8 +24,9 @@ exec etcd --name="$POD_NAME" --data-dir=/var/lib/k0s/etcd --initial-cluster="$al
 "#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs root; run sudo hack/test"]
-async fn t6_surplus_members_stay_through_the_conversion_until_a_user_sets_their_number() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_t6_surplus_members_stay_through_the_conversion_until_a_user_sets_their_number() -> Result<()>
+{
     let world = &World::new().await?;
     let spec = json!({"storage": {"etcd": {"scaleDownDelaySeconds": 0}}});
     GoCluster::new(world.namespace(), "one", spec).etcd_members(3).send(&world.admin).await?;

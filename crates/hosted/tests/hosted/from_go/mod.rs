@@ -134,7 +134,8 @@ async fn all_are_kept(world: &World, clusters: &[GoCluster]) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn t1_each_kind_of_cluster_is_kept_with_few_writes_and_follows_later_changes() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_t1_each_kind_of_cluster_is_kept_with_few_writes_and_follows_later_changes() -> Result<()> {
     let world = &World::with_cluster_api().await?;
     let clusters = create_rows(world).await?;
     let before = state(world)?;

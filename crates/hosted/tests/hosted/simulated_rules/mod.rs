@@ -135,7 +135,8 @@ impl Model {
 }
 
 #[tokio::test]
-async fn the_simulated_controller_manager_acts_like_the_real_one() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_the_simulated_controller_manager_acts_like_the_real_one() -> Result<()> {
     // Other tests would see the Node, and share the rate limit of the StatefulSet controller.
     let world = World::alone().await?;
     let mut caches = Caches::watch(&world).await?;

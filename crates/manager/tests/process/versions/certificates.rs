@@ -22,7 +22,8 @@ const CRD: &str = "jointokenrequests.k0smotron.io";
 const EXPIRY: &str = "k0smotron_webhook_certificate_expiry_timestamp_seconds";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_certificate_is_renewed_repaired_and_replaced_by_a_mounted_one() -> Result<()> {
+#[ignore = "slow; run sudo hack/test long"]
+async fn long_run_the_certificate_is_renewed_repaired_and_replaced_by_a_mounted_one() -> Result<()> {
     let this =
         Installation::on(Bed::bare(ControlPlaneOptions::default()).await?, &[Bundle::Standalone]).await?;
     this.bed.apply(object(KIND, V1Beta2, "one", &json!({"clusterName": "c"}))).await?;
