@@ -25,6 +25,8 @@ pub struct Fleet {
     pub snapshots: Vec<Value>,
     /// Control planes, infrastructure, Machines and their configs.
     pub parts: Vec<Value>,
+    /// The user may list every kind that matters.
+    pub is_complete: bool,
 }
 
 /// A namespace, and a name in it.
@@ -67,7 +69,8 @@ impl Fleet {
             let last = backups.entry(key(snapshot, text(snapshot, "/spec/clusterName"))).or_default();
             *last = text(snapshot, "/spec/stored/takenAt").parse::<Timestamp>().ok().max(*last);
         }
-        let row = |key: &Key, gathered| Row::of(&gathered, backups.get(key).copied().flatten());
+        let row =
+            |key: &Key, gathered| Row::of(&gathered, backups.get(key).copied().flatten(), self.is_complete);
         let mut rows = Vec::new();
         for cluster in self.clusters.into_iter().filter(is_ours) {
             let own = key(&cluster, name(&cluster));

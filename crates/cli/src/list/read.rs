@@ -115,6 +115,7 @@ pub async fn all(
     for part in parts {
         fleet.parts.extend(allowed(part, !fleet.clusters.is_empty())?);
     }
+    fleet.is_complete = forbidden.is_empty();
     Ok((fleet, forbidden))
 }
 

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::fleet::is_generated;
 use super::state::State;
 use crate::describe::{Finding, Gathered, main_finding};
-use crate::object::{condition, items, label, name, text};
+use crate::object::{condition, is_true, items, label, name, text};
 
 /// How long the certificates that k0s issues at its start last by default.
 const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(365 * 24);
@@ -24,7 +24,7 @@ pub struct Row {
     pub kind: Option<&'static str>,
     pub version: Option<String>,
     pub state: State,
-    /// Only Cluster API counts them.
+    /// Only a Cluster of Cluster API has Machines.
     pub workers: Option<Workers>,
     pub last_backup: Option<Timestamp>,
     pub backup_is_failing: bool,
@@ -39,9 +39,28 @@ pub struct Workers {
     pub desired: u64,
 }
 
+impl Workers {
+    /// Cluster API recounts when a MachineDeployment or a MachinePool changes, but only at its next resync when a single
+    /// Machine does.
+    fn of(cluster: &Value, gathered: &Gathered, is_complete: bool) -> Self {
+        let has_groups =
+            ["MachineDeployment", "MachinePool"].iter().any(|it| gathered.of_kind(it).next().is_some());
+        if has_groups || !is_complete {
+            let count = |field: &str| cluster["status"]["workers"][field].as_u64().unwrap_or(0);
+            return Self { ready: count("readyReplicas"), desired: count("desiredReplicas") };
+        }
+        let workers = || gathered.of_kind("Machine").filter(|it| label(it, LABEL_CONTROL_PLANE).is_none());
+        Self {
+            ready: workers().filter(|it| is_true(it, "Ready")).count() as u64,
+            desired: workers().count() as u64,
+        }
+    }
+}
+
 impl Row {
-    /// `snapshot` is the time of the newest stored Snapshot that has the cluster's name.
-    pub fn of(gathered: &Gathered, snapshot: Option<Timestamp>) -> Self {
+    /// `snapshot` is the time of the newest stored Snapshot that has the cluster's name. `is_complete` says that no part
+    /// of the cluster is hidden from the user.
+    pub fn of(gathered: &Gathered, snapshot: Option<Timestamp>, is_complete: bool) -> Self {
         let [cluster, hosted] =
             [&gathered.cluster, &gathered.hosted].map(|it| it.as_ref().unwrap_or(&Value::Null));
         let root = if cluster.is_null() { hosted } else { cluster };
@@ -57,7 +76,6 @@ impl Row {
             (control_plane, "/spec/version"),
             (cluster, "/spec/topology/version"),
         ];
-        let count = |field: &str| cluster["status"]["workers"][field].as_u64().unwrap_or(0);
         let backup = &condition(control_plane, backup_ready::TYPE)["status"];
         let of_secrets = items(hosted, "/status/certificates").iter().filter_map(|it| time(&it["notAfter"]));
         let finding = main_finding(gathered);
@@ -71,9 +89,7 @@ impl Row {
                 .find(|it| !it.is_empty())
                 .map(str::to_owned),
             state: State::of(gathered, finding.as_ref()),
-            workers: cluster
-                .is_object()
-                .then(|| Workers { ready: count("readyReplicas"), desired: count("desiredReplicas") }),
+            workers: cluster.is_object().then(|| Workers::of(cluster, gathered, is_complete)),
             // An older one is that of a former cluster with this name, unless the manager knows that it has moved here.
             last_backup: snapshot
                 .filter(|at| backup == "True" || Some(*at) >= time(&root["metadata"]["creationTimestamp"])),

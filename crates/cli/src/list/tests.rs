@@ -115,6 +115,29 @@ fn a_sleeping_cluster_names_the_command_that_wakes_it_unless_it_is_waking() {
 }
 
 #[test]
+fn workers_without_a_deployment_are_counted_afresh_if_the_user_may_list_them() {
+    let member = |kind, ready: &str, more_labels: Value| {
+        let mut more = json!({"metadata": {"labels": {"cluster.x-k8s.io/cluster-name": "shop"}}});
+        k0s::merge(&mut more["metadata"]["labels"], more_labels);
+        object(CORE, kind, "any", &[ready], more)
+    };
+    let [ready, broken] =
+        ["Ready True Ready", "Ready False NotReady"].map(|it| member("Machine", it, json!({})));
+    let controller = member("Machine", "Ready True Ready", json!({"cluster.x-k8s.io/control-plane": ""}));
+    let deployment = member("MachineDeployment", UP, json!({}));
+    for (parts, is_complete, expected) in [
+        (vec![ready.clone(), broken, controller], true, (1, 2)),
+        (vec![], true, (0, 0)),
+        (vec![], false, (2, 3)),
+        (vec![ready, deployment], true, (2, 3)),
+    ] {
+        let clusters = vec![cluster("shop", "K0sControlPlane")];
+        let rows = Fleet { clusters, parts, is_complete, ..Fleet::default() }.rows(now());
+        assert_eq!(rows[0].workers.map(|it| (it.ready, it.desired)), Some(expected));
+    }
+}
+
+#[test]
 fn an_edit_that_no_manager_has_seen_is_no_fault() {
     let hosted = vec![hosted("shop", &[UP], json!({"metadata": {"generation": 2}}))];
     assert_eq!(Fleet { hosted, ..Fleet::default() }.rows(now())[0].state, State::Progressing);
