@@ -60,11 +60,12 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
             return Ok(());
         }
         until_gone(management, &kind, object, options.timeout).await?;
-        if let Some(hosted) = &found.hosted {
-            report_volumes(management, hosted).await;
-        }
+        let knows_of_purge = match &found.hosted {
+            Some(hosted) => report_volumes(management, hosted).await,
+            None => false,
+        };
         report_keys(management, name(object)).await;
-        report_snapshots(management, name(object)).await;
+        report_snapshots(management, name(object), knows_of_purge).await;
         anyhow::Ok(())
     });
     all_succeeded(&join_all(each).await)
@@ -179,17 +180,22 @@ fn stays(object: &Value) -> bool {
     !is_deleting(object) && items(object, "/metadata/ownerReferences").is_empty()
 }
 
-async fn report_volumes(management: &Management, hosted: &Value) {
+/// Returns whether it has suggested a purge.
+async fn report_volumes(management: &Management, hosted: &Value) -> bool {
     // Another cluster may have taken the name by now.
     let own = format!("{}={}", api::records::CLUSTER_UID, uid(hosted));
     let claims = match management.list(&kind::<PersistentVolumeClaim>(), &own).await {
         Ok(claims) => claims,
-        Err(error) => return output::note(&format!("Volumes may be left: {}", output::cause(&error))),
+        Err(error) => {
+            output::note(&format!("Volumes may be left: {}", output::cause(&error)));
+            return false;
+        }
     };
     let kept: Vec<_> = claims.iter().filter(|it| stays(it)).collect();
     let spec: HostedControlPlaneSpec = serde_json::from_value(hosted["spec"].clone()).unwrap_or_default();
     if kept.is_empty() {
         report_ca(management, &spec, name(hosted)).await;
+        false
     } else {
         let (kind, ca) = (kind::<Secret>(), spec.certificate_secret(name(hosted), CertificateType::Ca));
         let secrets = tokio::try_join!(management.list(&kind, &own), management.get(&kind, &ca));
@@ -199,6 +205,7 @@ async fn report_volumes(management: &Management, hosted: &Value) {
             management.kubectl(verb, rest)
         });
         output::note(&format!("{what}. {how}"));
+        secrets.is_some()
     }
 }
 
@@ -268,16 +275,14 @@ async fn report_keys(management: &Management, cluster: &str) {
     }
 }
 
-async fn report_snapshots(management: &Management, cluster: &str) {
+async fn report_snapshots(management: &Management, cluster: &str, knows_of_purge: bool) {
     // Whoever may not list Snapshots need not hear of them.
     let all = management.list(&kind::<api::Snapshot>(), "").await.unwrap_or_default();
     let names: Vec<_> = crate::backup::of_cluster(&all, cluster).into_iter().map(name).collect();
     if !names.is_empty() {
-        output::note(&format!(
-            "Its Snapshots are kept, with their files: {}. To delete those too: {} --purge",
-            names.join(", "),
-            management.command("down", cluster)
-        ));
+        let how = format!(" To delete those too: {} --purge", management.command("down", cluster));
+        let how = if knows_of_purge { "" } else { &how };
+        output::note(&format!("Its Snapshots are kept, with their files: {}.{how}", names.join(", ")));
     }
 }
 

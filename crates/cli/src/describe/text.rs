@@ -56,8 +56,9 @@ fn where_to_edit(report: &Report) -> Option<String> {
             )
         } else if report.has_class {
             format!(
-                "Change the spec in the topology of Cluster {cluster}, or in K0smotronControlPlane {name} if the \
-                 ClusterClass does not set that field. Edits to the Cluster.k0smotron.io are reverted."
+                "Change the spec in the topology of Cluster {cluster}, usually in its variables, or in \
+                 K0smotronControlPlane {name} if the ClusterClass does not set that field. Edits to the \
+                 Cluster.k0smotron.io are reverted."
             )
         } else {
             format!("Change the spec in K0smotronControlPlane {name}, because edits to the Cluster.k0smotron.io are reverted.")
