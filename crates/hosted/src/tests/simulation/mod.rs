@@ -202,9 +202,9 @@ fn planted_bugs_are_found() {
         (Bug::TrustsTheCache, 1_822_281, "on deleted PVCs"),
         (Bug::OverlooksDeletedPvcs, 186, "on deleted PVCs"),
         (Bug::ForgetsTheLastGoodTemplate, 16, "stays down"),
-        (Bug::SetsNoTimers, 17, "stays down"),
-        (Bug::ForgetsTheLastGoodSettings, 0, "not taken back"),
-        (Bug::OverlooksComponents, 0, "last controller manager"),
+        (Bug::SetsNoTimers, 58, "stays down"),
+        (Bug::ForgetsTheLastGoodSettings, 3, "not taken back"),
+        (Bug::OverlooksComponents, 43, "last controller manager"),
         (Bug::OverlooksKeptCas, 15, "kept data has lost a CA"),
     ] {
         let shows = |story: &Story| violation(story, Some(bug)).is_some_and(|it| it.contains(expected));
