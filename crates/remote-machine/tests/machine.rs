@@ -320,6 +320,23 @@ async fn r37_the_last_error_of_a_worker_and_of_a_controller_is_found() {
     }
 }
 
+/// Autopilot restarts k0s with SIGTERM, and systemd starts it again ten seconds later.
+#[tokio::test]
+async fn r37_a_restart_for_an_update_is_no_failure_but_a_killed_k0s_is() {
+    let bed = Bed::with(Vec::new()).await;
+    let unit = "[Service]\nExecStart=/bin/sleep 7777\nRestart=always\nRestartSec=600\n";
+    bed.machine.write_file("/etc/systemd/system/k0scontroller.service", unit).await.unwrap();
+    let (access, owner) = (bed.access("ubuntu"), job().owner);
+    for (signal, is_failure) in [("TERM", false), ("KILL", true)] {
+        let end =
+            format!("systemctl restart k0scontroller && systemctl kill --signal {signal} k0scontroller");
+        bed.machine.exec(&end).await.unwrap();
+        bed.until("systemctl show -p SubState k0scontroller | grep auto-restart").await;
+        let failure = service_failure(&access, &owner, "/etc/k0smotron", &[]).await.unwrap();
+        assert_eq!(failure.is_some(), is_failure, "{signal}: {failure:?}");
+    }
+}
+
 #[tokio::test]
 async fn r4_a_clean_up_leaves_what_is_on_volumes() {
     let real = std::env::var_os("K0S_BINARY").filter(|path| !path.is_empty());

@@ -21,9 +21,10 @@ for s in k0scontroller k0sworker; do
   if [ -d /run/systemd/system ] && [ -e "$unit" ]; then
     # Older entries are those of a former cluster, or of a failure that is over.
     since=${SINCE:-$(stat -c %Y "$unit")} recent=$(($(date +%s) - 300))
-    case $(systemctl is-active "$s") in
-      active) state=running; [ "$since" -gt "$recent" ] || since=$recent ;;
-      activating | deactivating) state=restarting ;;
+    # Autopilot restarts k0s by letting it exit cleanly, which is no failure.
+    case $(systemctl is-active "$s"):$(systemctl show -p Result "$s") in
+      active:* | *activating:Result=success) state=running; [ "$since" -gt "$recent" ] || since=$recent ;;
+      *activating:*) state=restarting ;;
     esac
     error=$(journalctl -q -u "$s" -o cat --since "@$since" -r | head -n 5000 | tac | last_error)
     # A service that somebody has stopped did not end because of a program that it once restarted.
