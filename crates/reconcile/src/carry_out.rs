@@ -9,6 +9,7 @@ use cluster_api::kstatus::STALLED;
 use kube::ResourceExt;
 use serde_json::Value;
 
+use crate::client::is_connection_lost;
 use crate::clock;
 use crate::controller::{Controller, Reconcile};
 use crate::driver::{Driver, Failure};
@@ -61,7 +62,10 @@ impl<C: Controller> Driver<C> {
             memory.failures > 0
         });
         let failed = !failures.is_empty();
-        if failed && !failed_before && failures.iter().all(|(error, _)| is_conflict(error)) {
+        if failed
+            && !failed_before
+            && failures.iter().all(|(error, _)| is_conflict(error) || is_connection_lost(error))
+        {
             // The next attempt usually succeeds, so a condition would only flap.
             return Err(failures.swap_remove(0).0.into());
         }

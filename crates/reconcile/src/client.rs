@@ -49,11 +49,11 @@ fn client_with_limit(
 
 /// The API server has not answered. The object that was reconciled is not the cause, so it is soon tried again.
 #[derive(Debug)]
-pub(crate) struct NoAnswer {
+struct NoAnswer {
     cause: BoxError,
     /// The API server has accepted the request, but the answer did not come within the time limit. The request itself
     /// may be the cause, and if it was repeated often, other reconciles would have to wait for it.
-    pub(crate) late: bool,
+    late: bool,
 }
 
 impl fmt::Display for NoAnswer {
@@ -66,6 +66,12 @@ impl std::error::Error for NoAnswer {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         Some(&*self.cause)
     }
+}
+
+/// Whether a connection was refused or has ended. That also happens with a healthy API server, which closes a connection
+/// after 32 s if it has never been used, even while its first request is on the way.
+pub(crate) fn is_connection_lost(error: &anyhow::Error) -> bool {
+    error.chain().any(|cause| cause.downcast_ref::<NoAnswer>().is_some_and(|it| !it.late))
 }
 
 /// Errors of kube itself, for example about credentials that cannot be read, stay as they are.

@@ -21,7 +21,7 @@ use tracing::Instrument;
 
 use crate::cache::Cache;
 use crate::carry_out::{as_json, into_status, status_of};
-use crate::client::NoAnswer;
+use crate::client::is_connection_lost;
 use crate::clock;
 use crate::context::Context;
 use crate::controller::{Controller, Reads, Reconcile};
@@ -287,8 +287,7 @@ impl<C: Controller> Driver<C> {
                 if failure.explained {
                     again = again.min(RETRY_REFUSED);
                 }
-                let unanswered = failure.error.chain().find_map(|cause| cause.downcast_ref::<NoAnswer>());
-                if unanswered.is_some_and(|unanswered| !unanswered.late) {
+                if is_connection_lost(&failure.error) {
                     again = again.min(clock::jittered(RETRY_UNANSWERED));
                 }
                 tracing::warn!(error = format!("{:#}", failure.error), retry_in = ?again, "reconcile failed");

@@ -8,6 +8,7 @@ use kube::Resource;
 use kube::runtime::events::{Event as KubeEvent, EventType};
 use serde_json::Value;
 
+use crate::client::is_connection_lost;
 use crate::controller::Controller;
 use crate::driver::Driver;
 use crate::effect::{Event, Plan, PublishWhen};
@@ -29,9 +30,10 @@ pub(crate) fn reference<K: Resource<DynamicType = ()>>(meta: &ObjectMeta) -> Obj
 
 /// Whether the last of so many failures in a row may still end by itself.
 fn is_passing(error: &anyhow::Error, failures: u32) -> bool {
-    /// The pauses between that many attempts add up to a minute.
+    /// The pauses between that many attempts add up to a minute at most.
     const LASTING: u32 = 7;
-    failures < LASTING && error.chain().any(<dyn std::error::Error>::is::<Unreached>)
+    failures < LASTING
+        && (is_connection_lost(error) || error.chain().any(<dyn std::error::Error>::is::<Unreached>))
 }
 
 impl<C: Controller> Driver<C> {

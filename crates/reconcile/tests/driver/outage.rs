@@ -1,11 +1,14 @@
 //! The API server does not answer for a while, or a connection dies while another API server answers.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use reconcile::{Fence, Metrics};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
@@ -37,6 +40,38 @@ async fn proxy(server: String) -> Result<(String, watch::Sender<()>)> {
         }
     });
     Ok((url, dies))
+}
+
+/// A proxy for the API server. When the flag is set, it closes the next connection on which a request arrives, and clears
+/// the flag.
+async fn closing_proxy(server: String) -> Result<(String, Arc<AtomicBool>)> {
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let (url, flag) = (format!("https://{}", listener.local_addr()?), Arc::new(AtomicBool::new(false)));
+    let closes = flag.clone();
+    tokio::spawn(async move {
+        while let Ok((mut here, _)) = listener.accept().await {
+            let (server, closes) = (server.clone(), closes.clone());
+            tokio::spawn(async move {
+                let mut there = TcpStream::connect(server).await?;
+                let ((mut requests, mut client), (mut answers, mut server)) = (here.split(), there.split());
+                let forward = async {
+                    let mut buffer = vec![0; 16_384];
+                    loop {
+                        let length = requests.read(&mut buffer).await?;
+                        if length == 0 || closes.swap(false, Ordering::SeqCst) {
+                            return std::io::Result::Ok(());
+                        }
+                        server.write_all(&buffer[..length]).await?;
+                    }
+                };
+                tokio::select! {
+                    ended = forward => ended,
+                    ended = tokio::io::copy(&mut answers, &mut client) => ended.map(drop),
+                }
+            });
+        }
+    });
+    Ok((url, flag))
 }
 
 /// Waits until there are more copies than this, and returns the time that it took.
@@ -95,6 +130,28 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
         world.scale("outage", 402).await?;
         let silent = until_more_than(&world, 401, TIMEOUT).await?;
         println!("work goes on {silent:?} after the connections died");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_connection_that_closes_during_one_request_causes_no_warning() -> Result<()> {
+    let world = World::new().await?;
+    world.namespace("closed").await?;
+    let mut config = world.server.access("manager", &["system:masters"])?.config().await?;
+    let (url, closes) = closing_proxy(world.server.url().trim_start_matches("https://").to_owned()).await?;
+    config.cluster_url = url.parse()?;
+    let _process = start(reconcile::client(config, &Metrics::new(), &Fence::default())?);
+    world.make("closed", 1).await?;
+    for copies in 1..=3 {
+        world.until_status("closed", copies).await?;
+        closes.store(true, Ordering::SeqCst);
+        world.scale("closed", copies + 1).await?;
+    }
+    world.until_status("closed", 4).await?;
+    ensure!(!closes.load(Ordering::SeqCst), "no connection was closed");
+    for reason in ["ReconcileFailed", "ApplyFailed"] {
+        assert_eq!(world.events("closed", reason).await?, []);
     }
     Ok(())
 }
