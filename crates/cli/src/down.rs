@@ -60,12 +60,15 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
             return Ok(());
         }
         until_gone(management, &kind, object, options.timeout).await?;
-        let knows_of_purge = match &found.hosted {
+        let has_volumes = match &found.hosted {
             Some(hosted) => report_volumes(management, hosted).await,
             None => false,
         };
         report_keys(management, name(object)).await;
-        report_snapshots(management, name(object), knows_of_purge).await;
+        if report_snapshots(management, name(object)).await || has_volumes {
+            let down = management.command("down", name(object));
+            output::note(&format!("To delete all that is left of the cluster: {down} --purge"));
+        }
         anyhow::Ok(())
     });
     all_succeeded(&join_all(each).await)
@@ -180,7 +183,7 @@ fn stays(object: &Value) -> bool {
     !is_deleting(object) && items(object, "/metadata/ownerReferences").is_empty()
 }
 
-/// Returns whether it has suggested a purge.
+/// Returns whether volumes are kept that this user can delete with `--purge`, which has to list Secrets.
 async fn report_volumes(management: &Management, hosted: &Value) -> bool {
     // Another cluster may have taken the name by now.
     let own = format!("{}={}", api::records::CLUSTER_UID, uid(hosted));
@@ -201,27 +204,20 @@ async fn report_volumes(management: &Management, hosted: &Value) -> bool {
         let secrets = tokio::try_join!(management.list(&kind, &own), management.get(&kind, &ca));
         let secrets = secrets.ok().map(|(generated, ca)| generated.into_iter().chain(ca).collect::<Vec<_>>());
         let what = what_is_kept(&spec, name(hosted), &kept, secrets.as_deref());
-        let how = how_to_delete(name(hosted), &kept, secrets.is_some(), |verb, rest| {
-            management.kubectl(verb, rest)
-        });
-        output::note(&format!("{what}. {how}"));
+        let names = name_claims(&kept, secrets.is_some(), |verb, rest| management.kubectl(verb, rest));
+        output::note(&format!("{what}. {names}"));
         secrets.is_some()
     }
 }
 
-/// `--purge` also works once the cluster is gone, but it has to list Secrets.
-fn how_to_delete(
-    cluster: &str,
-    claims: &[&Value],
-    may_list_secrets: bool,
-    kubectl: impl Fn(&str, &str) -> String,
-) -> String {
-    if may_list_secrets {
-        let down = kubectl("k0smotron down", cluster);
-        return format!("To delete all that is left of the cluster, including any Snapshots: {down} --purge");
+/// Names the kept PVCs. Whoever cannot purge gets a command that deletes them.
+fn name_claims(claims: &[&Value], may_purge: bool, kubectl: impl Fn(&str, &str) -> String) -> String {
+    let names: Vec<_> = claims.iter().map(|it| name(it)).collect();
+    if may_purge {
+        format!("These PVCs remain: {}.", names.join(", "))
+    } else {
+        format!("To delete that too: {}", kubectl("delete pvc", &names.join(" ")))
     }
-    let names = claims.iter().map(|it| name(it)).collect::<Vec<_>>().join(" ");
-    format!("To delete that too: {}", kubectl("delete pvc", &names))
 }
 
 /// The PVCs own the copy of the CAs, if there is one, and a user's CA has no owner. Not everybody may list Secrets.
@@ -275,15 +271,15 @@ async fn report_keys(management: &Management, cluster: &str) {
     }
 }
 
-async fn report_snapshots(management: &Management, cluster: &str, knows_of_purge: bool) {
+/// Returns whether Snapshots are kept.
+async fn report_snapshots(management: &Management, cluster: &str) -> bool {
     // Whoever may not list Snapshots need not hear of them.
     let all = management.list(&kind::<api::Snapshot>(), "").await.unwrap_or_default();
     let names: Vec<_> = crate::backup::of_cluster(&all, cluster).into_iter().map(name).collect();
     if !names.is_empty() {
-        let how = format!(" To delete those too: {} --purge", management.command("down", cluster));
-        let how = if knows_of_purge { "" } else { &how };
-        output::note(&format!("Its Snapshots are kept, with their files: {}.{how}", names.join(", ")));
+        output::note(&format!("Its Snapshots are kept, with their files: {}.", names.join(", ")));
     }
+    !names.is_empty()
 }
 
 /// A Secret of a deleted cluster, if it still exists and no other cluster has taken the name.
@@ -349,11 +345,10 @@ mod tests {
     }
 
     #[test]
-    fn a_purge_is_suggested_to_those_who_can_run_it() {
+    fn kept_pvcs_are_named_for_everybody() {
         let claim = json!({"metadata": {"name": "data"}});
-        let how =
-            |may_list| how_to_delete("shop", &[&claim], may_list, |verb, rest| format!("{verb} {rest}"));
-        assert!(how(true).ends_with(": k0smotron down shop --purge"));
-        assert!(how(false).ends_with(": delete pvc data"));
+        let named = |may_purge| name_claims(&[&claim], may_purge, |verb, rest| format!("{verb} {rest}"));
+        assert_eq!(named(true), "These PVCs remain: data.");
+        assert!(named(false).ends_with(": delete pvc data"));
     }
 }
