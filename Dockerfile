@@ -9,6 +9,7 @@ COPY . /src
 RUN cd /src && \
     find . -type f ! -name 'Cargo.*' ! -name '*.rs' -delete && \
     find . -type f -path '*/src/*' ! -path '*/src/bin/*' ! -name lib.rs ! -name main.rs -delete && \
+    find . -type f -path '*/tests/*/*' ! -name main.rs -delete && \
     find . -type d -empty -delete && \
     find . -name lib.rs -exec sh -c 'echo "//! Empty." >"$0"' {} \; -o \
       -name '*.rs' -exec sh -c 'echo "/*! Empty. */ fn main() { }" >"$0"' {} \;
@@ -25,7 +26,9 @@ RUN echo '__attribute__((constructor)) static void only_built_in(void) { \
 ENV RUSTFLAGS="-Ctarget-feature=+crt-static -Clink-arg=/nss.o -Clink-arg=-l:libc.a" CARGO_BUILD_TARGET=host-tuple
 COPY --from=skeleton /src .
 RUN cargo build --locked --profile "$PROFILE" --package manager --package snapshot --package cli
-COPY . .
+# The other members of the workspace stay empty, so a change to them compiles nothing.
+COPY LICENSE .
+COPY crates crates
 # Cargo compares file times, and the sources may be older than the empty crates.
 RUN find crates -name '*.rs' -exec touch {} + && \
     cargo build --locked --profile "$PROFILE" --package manager --package snapshot --package cli && \
