@@ -5,7 +5,7 @@ use testbed::cluster_api;
 
 use tools::Tool;
 
-use crate::user::{CLUSTER_API, User};
+use crate::user::{CLUSTER_API, UNTIL_UNUSED, User};
 
 const ALL: [&str; 3] = ["bootstrap", "control-plane", "infrastructure"];
 const INSTALL: &str = "docs/install/release-files.md";
@@ -74,13 +74,14 @@ fn a_new_user_gets_a_cluster(user: &User, name: &str, digest: &str) -> Result<()
     let ci = "docs/start/ci-jobs.md";
     user.follows(ci, "An account for the jobs")?;
     user.follows(ci, "The job")?;
+    user.runs(UNTIL_UNUSED)?;
     remove(user, "install-standalone.yaml")
 }
 
 fn makes_a_cluster(user: &User) -> Result<()> {
     let printed = user.runs("kubectl k0smotron up --timeout 4m -- kubectl get namespaces")?;
     ensure!(printed.contains("kube-system"), "{printed}");
-    Ok(())
+    user.runs(UNTIL_UNUSED).map(drop)
 }
 
 fn remove(user: &User, file: &str) -> Result<()> {
@@ -109,6 +110,7 @@ fn clusters_outlast_an_uninstallation(user: &User) -> Result<()> {
     in_each("connect kept -n $n -- kubectl get configmap written")?;
     ensure!(pods()? == before, "pods were replaced");
     in_each("down kept -n $n")?;
+    user.runs(UNTIL_UNUSED)?;
     remove(user, "install.yaml")?;
     let left = user.runs(
         "kubectl get crds,namespaces,validatingadmissionpolicies,validatingadmissionpolicybindings -o name",
@@ -143,7 +145,9 @@ fn with_helm(user: &User) -> Result<()> {
     user.runs("kubectl k0smotron up kept --ttl 1h; helm rollback k0smotron -n k0smotron --wait; kubectl get clusters.v1beta1.k0smotron.io kept")?;
     user.runs("helm uninstall k0smotron k0smotron-crds -n k0smotron --wait; kubectl k0smotron connect kept -- kubectl get namespaces")?;
     user.follows(INSTALL, "With Helm")?;
-    user.runs("kubectl k0smotron down kept; helm uninstall k0smotron k0smotron-crds -n k0smotron --wait")?;
+    user.runs("kubectl k0smotron down kept")?;
+    user.runs(UNTIL_UNUSED)?;
+    user.runs("helm uninstall k0smotron k0smotron-crds -n k0smotron --wait")?;
     user.progress.log(&format!(
         "Helm's Secrets have {sizes:?} KiB; a cluster outlives an upgrade, a rollback and an uninstallation"
     ));

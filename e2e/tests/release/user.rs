@@ -28,6 +28,15 @@ const GITHUB: &str = "127.0.14.1";
 pub const CLUSTER_API: &str = "kubernetes-sigs/cluster-api";
 /// clusterctl installs the bootstrap provider of kubeadm if it is given no other. It only matters that it is not ours.
 const KUBEADM: &str = "{apiVersion: v1, kind: Namespace, metadata: {name: capi-kubeadm-bootstrap-system}}";
+/// Waits until k0smotron may be uninstalled. `up` only begins to delete a cluster that it has named itself, and the manager
+/// must finish that and withdraw its policy (P-53).
+pub const UNTIL_UNUSED: &str = r#"for _ in $(seq 120); do
+      left=$(kubectl get clusters.k0smotron.io --all-namespaces -o name)
+      left+=$(kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings -o name | sed -n /k0smotron-in-use/p)
+      [ -n "$left" ] || exit 0
+      sleep 1
+    done
+    echo "still there: $left" >&2; exit 1"#;
 
 pub struct User {
     _github: Process,

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use developer::{Developer, REGISTRY};
 use testbed::cluster_api;
 
-use crate::user::{User, commands};
+use crate::user::{UNTIL_UNUSED, User, commands};
 
 const IMAGES: &str = "kubectl get deployments -n k0smotron -o jsonpath='{..containers[*].image}'";
 
@@ -60,6 +60,7 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     let printed = developer.runs(&(install.replace(" --clusterctl", "") + &job))?;
     ensure!(printed.starts_with("Installing k0smotron (standalone) into context kind-bed"), "{printed}");
     ensure!(printed.contains("kube-node-lease"), "{printed}");
+    developer.runs(UNTIL_UNUSED)?;
     prints(developer, IMAGES, "localhost/k0smotron:")?;
     has_the_plugin(developer, user)?;
     user.progress.log("the image has come by kind, and the plugin from a path has made a cluster");
