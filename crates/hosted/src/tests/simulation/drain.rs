@@ -122,7 +122,7 @@ fn h155_each_drain_ends_by_itself_and_no_write_is_lost() {
         [Snapshot, EtcdMemory(96), CloseWindow, KillManager(2), StaleCaches, PatchUpgrade, GrowVolumes];
     for (seed, other) in (0..).zip(others) {
         // The next drain begins during the move, while etcd shrinks again, or afterwards.
-        for pause in [0, 30, 300] {
+        for pause in simulation::variants(seed, &[0, 30, 300]) {
             let shape = Shape { replicas: 1, members: 1 };
             let mut world =
                 World::before(&Story { seed, shape, budget: Budget::Unlimited, events: Vec::new() });

@@ -135,6 +135,11 @@ fn explain(story: Story, is_traced: bool) -> String {
     format!("{story:?}\n{}", run(&story, None, is_traced).violation.unwrap_or_default())
 }
 
+/// The variants to try with a seed: all in the long run, and otherwise one, which differs from seed to seed.
+fn variants<T: Copy>(seed: u64, all: &[T]) -> Vec<T> {
+    if testbed::is_long_run() { all.to_vec() } else { vec![all[usize::try_from(seed).unwrap() % all.len()]] }
+}
+
 fn setting(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap())
 }

@@ -42,7 +42,7 @@ fn h131_a_switch_and_the_way_back_finish_beside_other_operations() {
     for (seed, other) in
         (0..).zip([KillManager(2), StaleCaches, Hibernate, RestoreNewest, DeletePod(0), Move])
     {
-        for shape in [(1, 0), (1, 1), (3, 3)] {
+        for shape in simulation::variants(seed, &[(1, 0), (1, 1), (3, 3)]) {
             let events = [(Restrict(true), 15), (other, 400), (Restrict(false), 15), (other, 60)];
             for (length, is_restricted) in [(2, true), (4, false)] {
                 let story = story(seed, shape, &events[..length]);

@@ -41,7 +41,7 @@ fn sizes(world: &World) -> Vec<u64> {
 fn h129_the_quota_follows_before_writes_stop_and_without_a_user() {
     use Event::*;
     for (seed, members) in (0..6).zip([1, 3].into_iter().cycle()) {
-        for before in [CloseWindow, MistypeFlag, KillManager(2), StaleCaches] {
+        for before in simulation::variants(seed, &[CloseWindow, MistypeFlag, KillManager(2), StaleCaches]) {
             let story = story(
                 seed,
                 members,
@@ -66,7 +66,7 @@ fn h128_the_grown_size_outlasts_other_operations() {
         [ReplaceMember(0), Members(5), Hibernate, RestoreNewest, Move, DeleteStatefulSets, DeletePvc(2)];
     for (seed, other) in (0..).zip(others) {
         // The other operation begins during the growth, or after it.
-        for pause in [65, 75, 90, 400] {
+        for pause in simulation::variants(seed, &[65, 75, 90, 400]) {
             let story = story(seed, 3, &[(FillMostly, pause), (other, 60)]);
             let world = simulation::run(&story, None, false);
             assert_eq!(world.violation, None, "{story:?}");

@@ -179,7 +179,7 @@ fn h125_former_members_would_be_a_second_database_if_they_were_not_isolated() {
 
 #[test]
 fn h126_the_manager_may_be_killed_after_any_write() {
-    for writes in 1..30 {
+    for writes in (1..30).step_by(if testbed::is_long_run() { 1 } else { 3 }) {
         is_recovered_once(&story(
             3,
             &[(Event::KillManager(writes), 0), (Event::LoseQuorum(2, Fate::Stalled), 0)],
