@@ -20,58 +20,52 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 /// The limit after the API server is back. The longest back-off is 5 s, and a busy machine needs some time, too.
 const SOON: Duration = Duration::from_secs(20);
 
-/// A proxy for the API server. Whenever the sender sends something, nothing more arrives on the connections that are
-/// open, as if a node had died. New connections work.
-async fn proxy(server: String) -> Result<(String, watch::Sender<()>)> {
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let url = format!("https://{}", listener.local_addr()?);
-    let (dies, end) = watch::channel(());
-    tokio::spawn(async move {
-        while let Ok((mut here, _)) = listener.accept().await {
-            let (server, mut end) = (server.clone(), end.clone());
-            end.mark_unchanged();
-            tokio::spawn(async move {
-                let Ok(mut there) = TcpStream::connect(server).await else { return };
-                tokio::select! {
-                    _ = tokio::io::copy_bidirectional(&mut here, &mut there) => {}
-                    Ok(()) = end.changed() => std::future::pending().await,
-                }
-            });
-        }
-    });
-    Ok((url, dies))
+/// The faults of a proxy for the API server.
+#[derive(Default)]
+struct Proxy {
+    /// After each message, nothing more arrives on the connections that are open, as if a node had died. New ones work.
+    dies: watch::Sender<()>,
+    /// If this is set, the next connection on which a request arrives is closed, and this is cleared.
+    closes: AtomicBool,
 }
 
-/// A proxy for the API server. When the flag is set, it closes the next connection on which a request arrives, and clears
-/// the flag.
-async fn closing_proxy(server: String) -> Result<(String, Arc<AtomicBool>)> {
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let (url, flag) = (format!("https://{}", listener.local_addr()?), Arc::new(AtomicBool::new(false)));
-    let closes = flag.clone();
-    tokio::spawn(async move {
-        while let Ok((mut here, _)) = listener.accept().await {
-            let (server, closes) = (server.clone(), closes.clone());
-            tokio::spawn(async move {
-                let mut there = TcpStream::connect(server).await?;
-                let ((mut requests, mut client), (mut answers, mut server)) = (here.split(), there.split());
-                let forward = async {
-                    let mut buffer = vec![0; 16_384];
-                    loop {
-                        let length = requests.read(&mut buffer).await?;
-                        if length == 0 || closes.swap(false, Ordering::SeqCst) {
-                            return std::io::Result::Ok(());
-                        }
-                        server.write_all(&buffer[..length]).await?;
-                    }
-                };
-                tokio::select! {
-                    ended = forward => ended,
-                    ended = tokio::io::copy(&mut answers, &mut client) => ended.map(drop),
+impl Proxy {
+    /// A manager's client that reaches the API server through a new proxy.
+    async fn client(world: &World) -> Result<(kube::Client, Arc<Self>)> {
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let mut config = world.server.access("manager", &["system:masters"])?.config().await?;
+        config.cluster_url = format!("https://{}", listener.local_addr()?).parse()?;
+        let server = world.server.url().trim_start_matches("https://").to_owned();
+        let proxy = Arc::new(Self::default());
+        let shared = proxy.clone();
+        tokio::spawn(async move {
+            while let Ok((here, _)) = listener.accept().await {
+                tokio::spawn(shared.clone().relay(here, server.clone()));
+            }
+        });
+        Ok((reconcile::client(config, &Metrics::new(), &Fence::default())?, proxy))
+    }
+
+    async fn relay(self: Arc<Self>, mut here: TcpStream, server: String) -> Result<()> {
+        let mut death = self.dies.subscribe();
+        let mut there = TcpStream::connect(server).await?;
+        let ((mut requests, mut client), (mut answers, mut server)) = (here.split(), there.split());
+        let forward = async {
+            let mut buffer = vec![0; 16_384];
+            loop {
+                let length = requests.read(&mut buffer).await?;
+                if length == 0 || self.closes.swap(false, Ordering::SeqCst) {
+                    return Ok(());
                 }
-            });
+                server.write_all(&buffer[..length]).await?;
+            }
+        };
+        tokio::select! {
+            ended = forward => ended,
+            ended = tokio::io::copy(&mut answers, &mut client) => Ok(ended.map(drop)?),
+            Ok(()) = death.changed() => std::future::pending().await,
         }
-    });
-    Ok((url, flag))
+    }
 }
 
 /// Waits until there are more copies than this, and returns the time that it took.
@@ -99,10 +93,8 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
     let away = Duration::from_secs(if testbed::is_long_run() { 60 } else { 10 });
     let mut world = World::new().await?;
     world.namespace("outage").await?;
-    let mut config = world.server.access("manager", &["system:masters"])?.config().await?;
-    let (url, dies) = proxy(world.server.url().trim_start_matches("https://").to_owned()).await?;
-    config.cluster_url = url.parse()?;
-    let _process = start(reconcile::client(config, &Metrics::new(), &Fence::default())?);
+    let (client, proxy) = Proxy::client(&world).await?;
+    let _process = start(client);
     world.make("outage", 1).await?;
     until_more_than(&world, 0, TIMEOUT).await?;
 
@@ -126,7 +118,7 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
 
     // A dead connection looks like one on which nothing happens, until a time limit is over.
     if testbed::is_long_run() {
-        dies.send_replace(());
+        proxy.dies.send_replace(());
         world.scale("outage", 402).await?;
         let silent = until_more_than(&world, 401, TIMEOUT).await?;
         println!("work goes on {silent:?} after the connections died");
@@ -138,18 +130,16 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
 async fn a_connection_that_closes_during_one_request_causes_no_warning() -> Result<()> {
     let world = World::new().await?;
     world.namespace("closed").await?;
-    let mut config = world.server.access("manager", &["system:masters"])?.config().await?;
-    let (url, closes) = closing_proxy(world.server.url().trim_start_matches("https://").to_owned()).await?;
-    config.cluster_url = url.parse()?;
-    let _process = start(reconcile::client(config, &Metrics::new(), &Fence::default())?);
+    let (client, proxy) = Proxy::client(&world).await?;
+    let _process = start(client);
     world.make("closed", 1).await?;
     for copies in 1..=3 {
         world.until_status("closed", copies).await?;
-        closes.store(true, Ordering::SeqCst);
+        proxy.closes.store(true, Ordering::SeqCst);
         world.scale("closed", copies + 1).await?;
     }
     world.until_status("closed", 4).await?;
-    ensure!(!closes.load(Ordering::SeqCst), "no connection was closed");
+    ensure!(!proxy.closes.load(Ordering::SeqCst), "no connection was closed");
     for reason in ["ReconcileFailed", "ApplyFailed"] {
         assert_eq!(world.events("closed", reason).await?, []);
     }
